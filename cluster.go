@@ -16,6 +16,7 @@ import (
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/run/remote"
 	"github.com/drey-sampler/drey/internal/run/source"
+	"github.com/drey-sampler/drey/internal/sampler/dispatch"
 	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
@@ -71,7 +72,7 @@ func sampleOnCluster(ctx context.Context, target remote.Cluster, o remote.Order)
 			return nil, m, err
 		}
 	}
-	o.Terms, o.Bind, o.KeepsModel = prepared.DefaultClusterOptions(), source.Bind, true
+	o.Terms, o.Bind, o.KeepsModel = dispatch.DefaultClusterOptions(), source.Bind, true
 	lines := progress.NewLines(target.Notices)
 	placed, downloaded, cause := target.Sample(ctx, o, func(s remote.Snapshot) {
 		lines.Update(progress.Run{Progress: local.Progress{Status: s.Status}, Workers: s.Workers, Rows: s.Rows})

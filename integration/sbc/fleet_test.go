@@ -19,9 +19,9 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/sink"
 	"github.com/drey-sampler/drey/internal/cluster/worker"
 	"github.com/drey-sampler/drey/internal/engine"
+	"github.com/drey-sampler/drey/internal/sampler/dispatch"
 	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -153,7 +153,7 @@ func (f *fleet) path(run transport.RunID) string { return filepath.Join(f.dir, s
 func (f *fleet) describe(cfg plan.Config, m *model.Model, late time.Duration) {
 	f.t.Helper()
 	cfg.Kernel = "nuts" // each run gets other data, which a transport map would not fit
-	j, manifest, err := prepared.Manifest(cfg, modeldata.Model{Model: m}, prepared.DefaultClusterOptions())
+	j, manifest, err := dispatch.Manifest(cfg, modeldata.Model{Model: m}, dispatch.DefaultClusterOptions())
 	if err == nil {
 		err = j.Put(f.t.Context(), f.client.Objects(transport.Inputs), manifest)
 	}

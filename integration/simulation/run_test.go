@@ -12,9 +12,9 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/run/local"
+	"github.com/drey-sampler/drey/internal/sampler/dispatch"
 	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -68,7 +68,7 @@ func prepareRun(t *testing.T, cfg plan.Config, m modeldata.Model) *run {
 	if err != nil {
 		t.Fatal(err)
 	}
-	j, manifest, err := prepared.Manifest(cfg, m, prepared.DefaultClusterOptions())
+	j, manifest, err := dispatch.Manifest(cfg, m, dispatch.DefaultClusterOptions())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,9 +18,9 @@ import (
 	"github.com/drey-sampler/drey/internal/frontend/dreyfile"
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/dispatch"
 	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 )
 
 // python returns the output of PYTHON, run in the repository's root on the CPU. It skips the test without NumPyro.
@@ -87,7 +87,7 @@ func TestGPULargeModels(t *testing.T) {
 
 			cfg, seed := plan.DefaultConfig(), uint64(56)
 			cfg.Seed, cfg.Engine, cfg.Kernel, cfg.Chains, cfg.Batch = &seed, "xla:cuda", string(chain.NUTS), chains, chains
-			j, _, err := prepared.Manifest(cfg, largeModel(t, name, "1"), prepared.DefaultClusterOptions())
+			j, _, err := dispatch.Manifest(cfg, largeModel(t, name, "1"), dispatch.DefaultClusterOptions())
 			if err != nil {
 				t.Fatal(err)
 			}

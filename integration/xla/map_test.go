@@ -8,9 +8,9 @@ import (
 
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/run/local/localtest"
+	"github.com/drey-sampler/drey/internal/sampler/dispatch"
 	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/dist"
@@ -145,13 +145,13 @@ func TestSequentialMapGoesToCPUs(t *testing.T) {
 	}
 	cfg := plan.DefaultConfig()
 	cfg.Seed = new(uint64(1))
-	cluster := prepared.ClusterOptions{Lanes: true, Slots: 5, CPUWorkers: prepared.WorkerGroup{Engine: "wasm", Slots: 4}}
+	cluster := dispatch.ClusterOptions{Lanes: true, Slots: 5, CPUWorkers: dispatch.WorkerGroup{Engine: "wasm", Slots: 4}}
 	for _, c := range []struct {
 		model  modeldata.Model
 		engine string
 		width  uint32
 	}{{modeldata.Model{Model: series}, "wasm", 1}, {centredSchools(t), "", 4}} {
-		j, m, err := prepared.Manifest(cfg, c.model, cluster)
+		j, m, err := dispatch.Manifest(cfg, c.model, cluster)
 		if err != nil {
 			t.Fatal(err)
 		}

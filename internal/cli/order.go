@@ -17,6 +17,7 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/run/remote"
 	"github.com/drey-sampler/drey/internal/run/source"
+	"github.com/drey-sampler/drey/internal/sampler/dispatch"
 	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
@@ -73,7 +74,7 @@ func seedOf(flags *runFlags) (uint64, error) {
 type clusterOrder struct {
 	name       string
 	seed       uint64
-	terms      prepared.ClusterOptions
+	terms      dispatch.ClusterOptions
 	attachment remote.Attachment
 	notice     func(line string)                     // may be nil
 	stage      func(text string, took time.Duration) // likewise

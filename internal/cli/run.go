@@ -15,6 +15,7 @@ import (
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/run/multinode"
 	"github.com/drey-sampler/drey/internal/run/remote"
+	"github.com/drey-sampler/drey/internal/sampler/dispatch"
 	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
@@ -31,7 +32,7 @@ func (c *command) run() *cobra.Command {
 
 // runCommand returns a command that starts a run, follows it and prints its summary.
 func (c *command) runCommand(name, short string) *cobra.Command {
-	flags, cluster, terms, shown := &runFlags{command: name}, c.cluster(), prepared.DefaultClusterOptions(), &dashboardFlag{}
+	flags, cluster, terms, shown := &runFlags{command: name}, c.cluster(), dispatch.DefaultClusterOptions(), &dashboardFlag{}
 	notify, attachment := &notifyFlag{}, remote.Attachment{}
 	resume := false
 	cmd := c.modelCommand(name, short, func(ctx context.Context, m *Model) error {
@@ -61,7 +62,7 @@ func (c *command) runCommand(name, short string) *cobra.Command {
 // runTarget holds the flags of drey run that say where to run and what to show.
 type runTarget struct {
 	cluster    *clusterFlags
-	terms      *prepared.ClusterOptions
+	terms      *dispatch.ClusterOptions
 	attachment remote.Attachment
 	page       *dashboardFlag
 	resume     bool              // see resumeFlag

@@ -7,9 +7,9 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/run/remote"
+	"github.com/drey-sampler/drey/internal/sampler/dispatch"
 	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/view/progress"
 )
 
@@ -24,7 +24,7 @@ func (p *Program) SampleOn(ctx context.Context, s Streams, url, certs string, cf
 	cluster := c.cluster()
 	cluster.url, cluster.certs, cluster.output.quiet = url, certs, true
 	return cluster.connect(ctx, func(conn *client.Client) error {
-		id, planned, err := remote.Submit(ctx, conn, remote.Submission{Name: m.Name, Config: cfg, Model: m, Terms: prepared.DefaultClusterOptions()})
+		id, planned, err := remote.Submit(ctx, conn, remote.Submission{Name: m.Name, Config: cfg, Model: m, Terms: dispatch.DefaultClusterOptions()})
 		if err != nil {
 			return clusterError(err)
 		}

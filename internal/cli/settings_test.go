@@ -15,6 +15,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/dispatch"
 	"github.com/drey-sampler/drey/internal/sampler/job"
 	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
@@ -135,7 +136,7 @@ func travel(t *testing.T, cfg plan.Config, m modeldata.Model) travelled {
 	}
 	out.local, out.again = p.Chain, planned(plan.ConfigOf(&out.run)).Chain
 
-	j, sent, err := prepared.Manifest(cfg, m, prepared.DefaultClusterOptions())
+	j, sent, err := dispatch.Manifest(cfg, m, dispatch.DefaultClusterOptions())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -17,7 +17,7 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/format/objectstore"
 	"github.com/drey-sampler/drey/internal/run/remote"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/dispatch"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/verdict"
 	"github.com/drey-sampler/drey/internal/view/progress"
@@ -29,12 +29,12 @@ type submitFlags struct {
 	cluster    clusterFlags
 	run        *runFlags
 	name       string
-	terms      prepared.ClusterOptions
+	terms      dispatch.ClusterOptions
 	attachment remote.Attachment
 }
 
 func (s *submitFlags) add(f *pflag.FlagSet, p *Program) {
-	s.terms = prepared.DefaultClusterOptions()
+	s.terms = dispatch.DefaultClusterOptions()
 	s.terms.Detached = true
 	s.cluster.add(f)
 	f.StringVar(&s.name, "name", "", "display name of the run (default: the model's name)")
@@ -62,12 +62,12 @@ func (s *submitFlags) add(f *pflag.FlagSet, p *Program) {
 // deadlineFlag names the flag that limits how long pooled warmup waits.
 const deadlineFlag = "warmup-deadline"
 
-func addDeadline(f *pflag.FlagSet, t *prepared.ClusterOptions) {
+func addDeadline(f *pflag.FlagSet, t *dispatch.ClusterOptions) {
 	f.DurationVar(&t.Deadline, deadlineFlag, 0, "maximum `time` that pooled warmup waits for slow packs, except in its last windows; the run is then not bitwise reproducible (default: no limit)")
 }
 
 // deadlineRange validates --warmup-deadline.
-func deadlineRange(r *runFlags, t prepared.ClusterOptions) error {
+func deadlineRange(r *runFlags, t dispatch.ClusterOptions) error {
 	if least, most := time.Second, 24*time.Hour; r.flags.Changed(deadlineFlag) && (t.Deadline < least || t.Deadline > most) {
 		return usage("%s: --%s %v: want %v to %v", r.command, deadlineFlag, t.Deadline, least, most)
 	}

@@ -17,10 +17,10 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/sink"
 	"github.com/drey-sampler/drey/internal/cluster/worker"
 	"github.com/drey-sampler/drey/internal/engine/wasm"
+	"github.com/drey-sampler/drey/internal/sampler/dispatch"
 	"github.com/drey-sampler/drey/internal/sampler/job"
 	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/system/dirlock"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -95,7 +95,7 @@ func (f *forger) submit(t *testing.T, forged bool) error {
 	cfg := plan.DefaultConfig()
 	seed := uint64(1)
 	cfg.Seed, cfg.Chains, cfg.Warmup, cfg.Draws = &seed, 1, 20, 20
-	work, manifest, err := prepared.Manifest(cfg, modeldata.Model{Model: m}, prepared.DefaultClusterOptions())
+	work, manifest, err := dispatch.Manifest(cfg, modeldata.Model{Model: m}, dispatch.DefaultClusterOptions())
 	must(t, err)
 	must(t, work.Put(ctx, f.client.Put(), manifest))
 	if forged {

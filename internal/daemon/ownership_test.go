@@ -16,9 +16,9 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/daemon"
 	"github.com/drey-sampler/drey/internal/provision/config"
+	"github.com/drey-sampler/drey/internal/sampler/dispatch"
 	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -90,7 +90,7 @@ func (s *shared) submit(c *client.Client, name string) transport.RunID {
 	must(s.t, err)
 	cfg := plan.DefaultConfig()
 	cfg.Seed, cfg.Chains, cfg.Warmup, cfg.Draws = new(uint64), 1, 20, 20
-	work, manifest, err := prepared.Manifest(cfg, modeldata.Model{Model: m}, prepared.DefaultClusterOptions())
+	work, manifest, err := dispatch.Manifest(cfg, modeldata.Model{Model: m}, dispatch.DefaultClusterOptions())
 	must(s.t, err)
 	must(s.t, work.Put(s.ctx, c.Put(), manifest))
 	run, err := c.Submit(s.ctx, manifest, name, 0)

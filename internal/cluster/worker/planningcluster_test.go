@@ -29,8 +29,8 @@ import (
 	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/run/local"
+	"github.com/drey-sampler/drey/internal/sampler/dispatch"
 	"github.com/drey-sampler/drey/internal/sampler/job"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/system/dirlock"
 	"github.com/drey-sampler/drey/pkg/transport"
@@ -59,7 +59,7 @@ func newPlannedRun(t *testing.T) *plannedRun {
 	cfg = withoutAudit(cfg)
 	alone, err := local.Run(t.Context(), cfg, m, nil)
 	noError(t, err)
-	j, manifest, err := prepared.Manifest(cfg, m, prepared.ClusterOptions{Lease: 2 * time.Second})
+	j, manifest, err := dispatch.Manifest(cfg, m, dispatch.ClusterOptions{Lease: 2 * time.Second})
 	noError(t, err)
 	return &plannedRun{job: j, manifest: manifest, want: elements(t, alone.Draws)}
 }

@@ -6,9 +6,9 @@ import (
 
 	"github.com/drey-sampler/drey/internal/engine/reference"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/dispatch"
 	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -22,7 +22,7 @@ func TestAlike(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	j, manifest, err := prepared.Manifest(plan.DefaultConfig(), modeldata.Model{Model: m}, prepared.DefaultClusterOptions())
+	j, manifest, err := dispatch.Manifest(plan.DefaultConfig(), modeldata.Model{Model: m}, dispatch.DefaultClusterOptions())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -20,9 +20,9 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/worker"
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/run/local"
+	"github.com/drey-sampler/drey/internal/sampler/dispatch"
 	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/system/dirlock"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -66,7 +66,7 @@ func (r *real) path(run transport.RunID) string { return filepath.Join(r.dir, st
 func (r *real) submit(cfg plan.Config, m modeldata.Model) transport.RunID {
 	r.t.Helper()
 	ctx := r.t.Context()
-	j, manifest, err := prepared.Manifest(cfg, m, prepared.ClusterOptions{Lease: 2 * time.Second})
+	j, manifest, err := dispatch.Manifest(cfg, m, dispatch.ClusterOptions{Lease: 2 * time.Second})
 	if err != nil {
 		r.t.Fatal(err)
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/coordinator/warmup"
 	"github.com/drey-sampler/drey/internal/cluster/sink"
 	"github.com/drey-sampler/drey/internal/cluster/worker"
+	"github.com/drey-sampler/drey/internal/sampler/dispatch"
 	"github.com/drey-sampler/drey/internal/sampler/job"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
@@ -269,7 +270,7 @@ func (r *session) needsDraws(state *coordinator.RunState) bool {
 
 // submit registers the run with the state machine.
 func (r *session) submit(ctx context.Context, conn transport.Transport, run *store.Run) error {
-	m, err := r.plan.Manifest(run)
+	m, err := dispatch.Local(r.plan, run)
 	if err != nil {
 		return err
 	}

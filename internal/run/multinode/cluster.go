@@ -19,6 +19,7 @@ import (
 	"github.com/drey-sampler/drey/internal/provision/config"
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/run/remote"
+	"github.com/drey-sampler/drey/internal/sampler/dispatch"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
@@ -110,7 +111,7 @@ func (l *Leader) submit(ctx context.Context, conn *client.Client, r *Run) (trans
 		return "", nil, err
 	}
 	l.Note(fmt.Sprintf("%s: one run on %s", r.Model.Name, describe(workers)))
-	id, p, err := remote.Submit(ctx, conn, remote.Submission{Name: r.Model.Name, Config: cfg, Model: r.Model, Terms: prepared.DefaultClusterOptions()})
+	id, p, err := remote.Submit(ctx, conn, remote.Submission{Name: r.Model.Name, Config: cfg, Model: r.Model, Terms: dispatch.DefaultClusterOptions()})
 	if err != nil {
 		return "", nil, err
 	}

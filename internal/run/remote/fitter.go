@@ -17,6 +17,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/execute/engines"
+	"github.com/drey-sampler/drey/internal/sampler/dispatch"
 	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
@@ -41,7 +42,7 @@ type Fitter struct {
 	engine string // as requested
 	width  int    // of packs
 	slots  int    // of all workers
-	terms  prepared.ClusterOptions
+	terms  dispatch.ClusterOptions
 	dir    string // holds the downloaded runs
 	checks loo.PriorChecks
 
@@ -67,7 +68,7 @@ func NewFitter(ctx context.Context, conn *client.Client, cfg plan.Config, dataSe
 	if err := conn.Ready(ctx); err != nil {
 		return nil, err
 	}
-	f := &Fitter{conn: conn, fleet: fleet{about, build.Drey()}, engine: cfg.Engine, width: cmp.Or(cfg.Batch, widePack), terms: prepared.DefaultClusterOptions()}
+	f := &Fitter{conn: conn, fleet: fleet{about, build.Drey()}, engine: cfg.Engine, width: cmp.Or(cfg.Batch, widePack), terms: dispatch.DefaultClusterOptions()}
 	f.terms.MaxWait = maxWait
 	if err := cmp.Or(f.fleet.checkReleases(), CheckMaxWait(f.terms, about)); err != nil {
 		return nil, err
@@ -81,7 +82,7 @@ func NewFitter(ctx context.Context, conn *client.Client, cfg plan.Config, dataSe
 	if dataSets < f.slots || needsXLA || slices.ContainsFunc(workers, onXLA) { // on XLA a wider pack would change the draws
 		f.width = cfg.Batch
 	}
-	f.series, f.terms.By, f.checks.Tracing = prepared.NewSeries(prepared.OnCluster(cfg, f.terms)), Submitter(), &f.mu
+	f.series, f.terms.By, f.checks.Tracing = prepared.NewSeries(dispatch.OnCluster(cfg, f.terms)), Submitter(), &f.mu
 	if f.dir, err = os.MkdirTemp("", "drey-each-"); err != nil {
 		return nil, err
 	}
@@ -100,7 +101,7 @@ func (f *Fitter) Fit(ctx context.Context, bind func() (modeldata.Model, error)) 
 	if err != nil {
 		return nil, err
 	}
-	j, manifest, err := p.Submission(f.engine, f.width, f.terms)
+	j, manifest, err := dispatch.ForMember(p, f.engine, f.width, f.terms)
 	if err == nil {
 		err = f.fleet.check(j, manifest)
 	}

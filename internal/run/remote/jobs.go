@@ -19,6 +19,7 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/feature"
 	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/rows/pass"
+	"github.com/drey-sampler/drey/internal/sampler/dispatch"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/system/trouble"
@@ -64,7 +65,7 @@ func drawsFrom(conn *client.Client) fitted.Fetch {
 
 // Origin lets a cluster check a run that was downloaded from it. notice may be nil.
 func Origin(conn *client.Client, run transport.RunID, notice func(string)) *fitted.Origin {
-	jobs := &jobRunner{conn: conn, name: task.ChecksPrefix + string(run), terms: prepared.DefaultClusterOptions(), notice: notice}
+	jobs := &jobRunner{conn: conn, name: task.ChecksPrefix + string(run), terms: dispatch.DefaultClusterOptions(), notice: notice}
 	return &fitted.Origin{Jobs: jobs, Run: run}
 }
 
@@ -72,7 +73,7 @@ func Origin(conn *client.Client, run transport.RunID, notice func(string)) *fitt
 type jobRunner struct {
 	conn        *client.Client
 	name, model string // shown in lists
-	terms       prepared.ClusterOptions
+	terms       dispatch.ClusterOptions
 	// awaitsWorkers lets a job wait for the first worker of a cluster that starts them on demand.
 	awaitsWorkers bool
 	// isSurvey says that the jobs are the first to read the rows, so the user is told if this machine must.

@@ -31,10 +31,10 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/run/local/localtest"
+	"github.com/drey-sampler/drey/internal/sampler/dispatch"
 	"github.com/drey-sampler/drey/internal/sampler/job"
 	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/version/build"
 	"github.com/drey-sampler/drey/pkg/dist"
@@ -228,7 +228,7 @@ func TestSlowRunLeavesGradientsToWorkers(t *testing.T) {
 		}
 		m.Notice = func(line string) { t.Log(line) }
 		before := compiled.Evaluations()
-		id, p, err := Submit(ctx, c.conn, Submission{Name: "slow", Config: cfg, Model: m, Terms: prepared.DefaultClusterOptions()})
+		id, p, err := Submit(ctx, c.conn, Submission{Name: "slow", Config: cfg, Model: m, Terms: dispatch.DefaultClusterOptions()})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -348,7 +348,7 @@ func TestJobLifecycle(t *testing.T) {
 }
 
 func (c *testCluster) runner() *jobRunner {
-	return &jobRunner{conn: c.conn, name: "job", terms: prepared.DefaultClusterOptions(), notice: func(line string) { c.t.Log(line) }}
+	return &jobRunner{conn: c.conn, name: "job", terms: dispatch.DefaultClusterOptions(), notice: func(line string) { c.t.Log(line) }}
 }
 
 // slowJob takes a minute, and returns the name of its worker with its number of threads.

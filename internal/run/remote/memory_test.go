@@ -17,8 +17,8 @@ import (
 	"github.com/drey-sampler/drey/internal/frontend/formula"
 	"github.com/drey-sampler/drey/internal/run/request"
 	"github.com/drey-sampler/drey/internal/run/source"
+	"github.com/drey-sampler/drey/internal/sampler/dispatch"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/version/build"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/transport"
@@ -41,7 +41,7 @@ func detachedOrder(text, path string, shared bool) Order {
 		Name:       "rows",
 		Model:      source.OfFormula(f, f.Name(), model.F64, plan.Document{Source: text}),
 		Config:     plan.DefaultConfig(),
-		Terms:      prepared.DefaultClusterOptions(),
+		Terms:      dispatch.DefaultClusterOptions(),
 		Attachment: Attachment{Detach: true},
 		Bind:       source.Bind,
 	}
@@ -123,7 +123,7 @@ func TestPlannerDoesNotRepeatARefusedJob(t *testing.T) {
 				_, err := call.Threads(2e8)
 				return new(0), err
 			}
-			jobs := planJobs(must(client.ForPlanner(call.Planner)), "job", "model", prepared.DefaultClusterOptions(), nil, nil)
+			jobs := planJobs(must(client.ForPlanner(call.Planner)), "job", "model", dispatch.DefaultClusterOptions(), nil, nil)
 			jobs.isDerived = true
 			ended.Store(new(jobs.Run(ctx, task.Spec{Kind: task.Audit, Args: new(0)}, new(int))))
 			return &task.Outcome{Error: "ended"}, nil

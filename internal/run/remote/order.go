@@ -20,6 +20,7 @@ import (
 	"github.com/drey-sampler/drey/internal/frontend/golang/tracer"
 	"github.com/drey-sampler/drey/internal/run/request"
 	"github.com/drey-sampler/drey/internal/run/source"
+	"github.com/drey-sampler/drey/internal/sampler/dispatch"
 	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
@@ -39,7 +40,7 @@ type Order struct {
 	// Config has a seed. Its Stage also receives the stages of a planner.
 	Config    plan.Config
 	SeedDrawn bool // the user gave no seed
-	Terms     prepared.ClusterOptions
+	Terms     dispatch.ClusterOptions
 	Attachment
 	// DefaultKey is the key of an order without one, if it becomes a request. It belongs to DefaultOwner, who then takes the
 	// place of Submitter: the command may be repeated on another host.
@@ -324,7 +325,7 @@ func (p *placement) trace(ctx context.Context, r *request.Request) (unable strin
 
 // rehearse makes the plan of a model as far as that needs no search and no fit, without a word to the user.
 func (p *placement) rehearse(ctx context.Context, m modeldata.Model, jobs task.Runner) error {
-	cfg := prepared.OnCluster(plan.Config{Run: p.Config.Run, Funnel: p.Config.Funnel}, p.Terms)
+	cfg := dispatch.OnCluster(plan.Config{Run: p.Config.Run, Funnel: p.Config.Funnel}, p.Terms)
 	cfg.Context, cfg.DryRun = ctx, true
 	m.Notice = nil
 	planned, err := prepared.NewWith(jobs, cfg, m)

@@ -9,9 +9,9 @@ import (
 
 	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/run/local/localtest"
+	"github.com/drey-sampler/drey/internal/sampler/dispatch"
 	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/version/build"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -20,7 +20,7 @@ import (
 
 // plannedByOwner stores a request, and submits a small run for it.
 func (c *testCluster) plannedByOwner(r task.Request) transport.RunID {
-	ctx, cfg, terms := c.t.Context(), plan.DefaultConfig(), prepared.DefaultClusterOptions()
+	ctx, cfg, terms := c.t.Context(), plan.DefaultConfig(), dispatch.DefaultClusterOptions()
 	cfg.Seed, cfg.Chains, cfg.Warmup, cfg.Draws = new(uint64(1)), 1, 20, 10
 	m := localtest.Bind(c.t, func(c *model.Context, _ struct{}) { c.Sample("x", dist.Normal(0, 1)) }, nil)
 	r.Args, r.Lease = task.Encoded{Body: []byte("{}")}, terms.Lease

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/client"
+	"github.com/drey-sampler/drey/internal/sampler/dispatch"
 	"github.com/drey-sampler/drey/internal/sampler/job"
 	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
@@ -25,7 +26,7 @@ type Submission struct {
 	Name   string // shown in lists
 	Config plan.Config
 	Model  modeldata.Model
-	Terms  prepared.ClusterOptions
+	Terms  dispatch.ClusterOptions
 
 	request transport.RunID // that this machine's user has stored for the run; "" for none
 	verify  func() error    // is called before the run is submitted; may be nil
@@ -42,7 +43,7 @@ func Submit(ctx context.Context, conn *client.Client, s Submission) (_ transport
 
 // consult returns a cluster's workers, and the options with what those mean for a run. It fails if the cluster would refuse any
 // run, so that no time is spent on the data or the fit.
-func consult(ctx context.Context, conn *client.Client, cfg plan.Config, terms prepared.ClusterOptions) (fleet, prepared.ClusterOptions, error) {
+func consult(ctx context.Context, conn *client.Client, cfg plan.Config, terms dispatch.ClusterOptions) (fleet, dispatch.ClusterOptions, error) {
 	if err := conn.MaySubmit(ctx); err != nil {
 		return fleet{}, terms, err
 	}
@@ -61,7 +62,7 @@ func consult(ctx context.Context, conn *client.Client, cfg plan.Config, terms pr
 
 // planJobs returns the runner for the jobs of a plan. stage and notice may be nil.
 func planJobs(
-	conn *client.Client, name, model string, terms prepared.ClusterOptions, stage func(string, time.Duration), notice func(string),
+	conn *client.Client, name, model string, terms dispatch.ClusterOptions, stage func(string, time.Duration), notice func(string),
 ) *jobRunner {
 	return &jobRunner{
 		conn:          conn,
@@ -77,7 +78,7 @@ func planJobs(
 
 // makePlan plans the run.
 func (s *Submission) makePlan(ctx context.Context, jobs *jobRunner) (*prepared.Sampler, error) {
-	cfg := prepared.OnCluster(s.Config, s.Terms)
+	cfg := dispatch.OnCluster(s.Config, s.Terms)
 	cfg.Context = ctx
 	return prepared.NewWith(jobs, cfg, s.Model)
 }
@@ -89,8 +90,8 @@ func (s *Submission) carryOut(ctx context.Context, conn *client.Client, workers 
 	if err != nil {
 		return "", nil, err
 	}
-	j, manifest, err := p.ForCluster(s.Config, s.Terms)
-	if errors.Is(err, prepared.ErrNoBarrier) {
+	j, manifest, err := dispatch.ForCluster(p, s.Config, s.Terms)
+	if errors.Is(err, dispatch.ErrNoBarrier) {
 		err = inputError("--warmup-deadline %v: %w", s.Terms.Deadline, err)
 	}
 	if err == nil {

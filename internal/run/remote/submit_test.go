@@ -14,8 +14,8 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/execute/task"
+	"github.com/drey-sampler/drey/internal/sampler/dispatch"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/version/build"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -34,7 +34,7 @@ func TestUntrustedKeyIsRefusedBeforeTheFit(t *testing.T) {
 		}
 		for name, key := range map[transport.PartyID]*auth.SigningKey{"none": nil, "other": other} {
 			before := compiled.Evaluations()
-			s := Submission{Config: plan.DefaultConfig(), Model: m, Terms: prepared.DefaultClusterOptions()}
+			s := Submission{Config: plan.DefaultConfig(), Model: m, Terms: dispatch.DefaultClusterOptions()}
 			_, _, err := Submit(t.Context(), must(client.New(c.connect(), name, key)), s)
 			if n := compiled.Evaluations() - before; transport.KindOf(err) != transport.Refused || n > 0 {
 				t.Errorf("%s: %v after %d evaluations", name, err, n)

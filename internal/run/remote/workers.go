@@ -7,8 +7,8 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 	"github.com/drey-sampler/drey/internal/cluster/feature"
 	"github.com/drey-sampler/drey/internal/execute/engines"
+	"github.com/drey-sampler/drey/internal/sampler/dispatch"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -16,7 +16,7 @@ import (
 // ChooseGroup returns the options with the one group of workers that takes a run and its jobs, as their Engine. That is the
 // group of the engine that the options name already, or else of the run's, or else the CPU group if there is one. Only a
 // cluster with an autoscaler has groups: elsewhere, and with MixEngines, a run without an engine gets "".
-func ChooseGroup(terms prepared.ClusterOptions, engine string, about *transport.WorkerList) prepared.ClusterOptions {
+func ChooseGroup(terms dispatch.ClusterOptions, engine string, about *transport.WorkerList) dispatch.ClusterOptions {
 	if terms.Engine == "" || terms.Engine == engines.Auto {
 		terms.Engine = engine
 	}
@@ -49,7 +49,7 @@ func classFeatures(about *transport.WorkerList, class string) []string {
 }
 
 // CheckMaxWait refuses a limit on the wait that the cluster would ignore.
-func CheckMaxWait(terms prepared.ClusterOptions, about *transport.WorkerList) error {
+func CheckMaxWait(terms dispatch.ClusterOptions, about *transport.WorkerList) error {
 	if terms.MaxWait > 0 && !slices.Contains(classFeatures(about, feature.Coordinators), feature.MaxWait) {
 		return inputError("--max-wait: a coordinator of the cluster has an older version of drey: upgrade it, or leave the flag out")
 	}
@@ -58,7 +58,7 @@ func CheckMaxWait(terms prepared.ClusterOptions, about *transport.WorkerList) er
 
 // suitCluster returns the options with the run's group of workers, and what that means for it. A group counts at its full
 // size, so that the plan does not depend on how many of its workers have started.
-func suitCluster(terms prepared.ClusterOptions, cfg plan.Config, about *transport.WorkerList) (prepared.ClusterOptions, error) {
+func suitCluster(terms dispatch.ClusterOptions, cfg plan.Config, about *transport.WorkerList) (dispatch.ClusterOptions, error) {
 	if err := CheckMaxWait(terms, about); err != nil {
 		return terms, err
 	}
@@ -81,7 +81,7 @@ func suitCluster(terms prepared.ClusterOptions, cfg plan.Config, about *transpor
 
 // suitWorkers returns the options with what the cluster's workers mean for a run: how its chains are packed and, if it
 // mixes engines, which replay classes it admits.
-func suitWorkers(terms prepared.ClusterOptions, cfg plan.Config, workers []transport.WorkerSummary) (prepared.ClusterOptions, error) {
+func suitWorkers(terms dispatch.ClusterOptions, cfg plan.Config, workers []transport.WorkerSummary) (dispatch.ClusterOptions, error) {
 	if cfg.Engine == engines.Auto && cfg.Batch == 0 {
 		terms.Lanes = slices.ContainsFunc(workers, onXLA)
 	}
@@ -114,9 +114,9 @@ func suitWorkers(terms prepared.ClusterOptions, cfg plan.Config, workers []trans
 }
 
 // cpuWorkers returns the wasm workers, or else those of xla:cpu, provided that the remaining workers include some on XLA.
-func cpuWorkers(workers []transport.WorkerSummary) prepared.WorkerGroup {
+func cpuWorkers(workers []transport.WorkerSummary) dispatch.WorkerGroup {
 	for _, engine := range engines.ForCPUs() {
-		group, othersOnXLA := prepared.WorkerGroup{Engine: engine}, false
+		group, othersOnXLA := dispatch.WorkerGroup{Engine: engine}, false
 		for _, w := range workers {
 			if coordinator.HasEngine(w.Class, engine) {
 				group.Slots += int(w.Slots)
@@ -128,7 +128,7 @@ func cpuWorkers(workers []transport.WorkerSummary) prepared.WorkerGroup {
 			return group
 		}
 	}
-	return prepared.WorkerGroup{}
+	return dispatch.WorkerGroup{}
 }
 
 func onXLA(w transport.WorkerSummary) bool { return engines.Named(w.Class).Vectorises() }

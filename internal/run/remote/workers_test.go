@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/feature"
+	"github.com/drey-sampler/drey/internal/sampler/dispatch"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -32,18 +32,18 @@ func TestSuitWorkers(t *testing.T) {
 	} {
 		cfg := plan.DefaultConfig()
 		cfg.Engine = c.engine
-		got, err := suitWorkers(prepared.ClusterOptions{MixEngines: c.mix}, cfg, c.workers)
+		got, err := suitWorkers(dispatch.ClusterOptions{MixEngines: c.mix}, cfg, c.workers)
 		if err != nil || got.Devices != c.devices || !slices.Equal(got.Classes, c.classes) {
 			t.Errorf("%+v: %d devices, classes %q, %v", c, got.Devices, got.Classes, err)
 		}
 	}
-	if _, err := suitWorkers(prepared.ClusterOptions{MixEngines: true}, plan.DefaultConfig(), []transport.WorkerSummary{gone}); err == nil {
+	if _, err := suitWorkers(dispatch.ClusterOptions{MixEngines: true}, plan.DefaultConfig(), []transport.WorkerSummary{gone}); err == nil {
 		t.Error("engines were mixed without a live worker")
 	}
 }
 
 func TestCPUWorkers(t *testing.T) {
-	for classes, want := range map[string]prepared.WorkerGroup{
+	for classes, want := range map[string]dispatch.WorkerGroup{
 		"":                           {},
 		"wasm reference":             {},
 		"xla:cpu":                    {},
@@ -55,7 +55,7 @@ func TestCPUWorkers(t *testing.T) {
 		for engine := range strings.FieldsSeq(classes) {
 			workers = append(workers, transport.WorkerSummary{Class: engine + " v1", Slots: 2})
 		}
-		if got, err := suitWorkers(prepared.ClusterOptions{}, plan.DefaultConfig(), workers); err != nil || got.CPUWorkers != want {
+		if got, err := suitWorkers(dispatch.ClusterOptions{}, plan.DefaultConfig(), workers); err != nil || got.CPUWorkers != want {
 			t.Errorf("%s: %+v, want %+v: %v", classes, got.CPUWorkers, want, err)
 		}
 	}
@@ -101,24 +101,24 @@ func TestOneGroup(t *testing.T) {
 	for _, c := range []struct {
 		engine, recorded string
 		groups           []feature.Group
-		want             prepared.ClusterOptions
+		want             dispatch.ClusterOptions
 	}{
-		{"auto", "", []feature.Group{cpu, gpu}, prepared.ClusterOptions{Engine: "wasm", Slots: 6}},
-		{"auto", "auto", []feature.Group{gpu}, prepared.ClusterOptions{Engine: "xla:cuda", Slots: 4, Devices: 4, Lanes: true}},
-		{"auto", "xla:cuda", []feature.Group{cpu, gpu}, prepared.ClusterOptions{Engine: "xla:cuda", Slots: 4, Devices: 4, Lanes: true}},
-		{"xla", "", []feature.Group{cpu, gpu}, prepared.ClusterOptions{Engine: "xla", Slots: 4, Devices: 4, Lanes: true}},
+		{"auto", "", []feature.Group{cpu, gpu}, dispatch.ClusterOptions{Engine: "wasm", Slots: 6}},
+		{"auto", "auto", []feature.Group{gpu}, dispatch.ClusterOptions{Engine: "xla:cuda", Slots: 4, Devices: 4, Lanes: true}},
+		{"auto", "xla:cuda", []feature.Group{cpu, gpu}, dispatch.ClusterOptions{Engine: "xla:cuda", Slots: 4, Devices: 4, Lanes: true}},
+		{"xla", "", []feature.Group{cpu, gpu}, dispatch.ClusterOptions{Engine: "xla", Slots: 4, Devices: 4, Lanes: true}},
 	} {
 		cfg := plan.DefaultConfig()
 		cfg.Engine = c.engine
 		for _, workers := range [][]transport.WorkerSummary{nil, {aGPU}} {
-			got, err := suitCluster(prepared.ClusterOptions{Engine: c.recorded}, cfg, about(workers, c.groups))
+			got, err := suitCluster(dispatch.ClusterOptions{Engine: c.recorded}, cfg, about(workers, c.groups))
 			if err != nil || !reflect.DeepEqual(got, c.want) {
 				t.Errorf("%+v with %d workers: %+v, %v", c, len(workers), got, err)
 			}
 		}
 	}
-	workers, mixed := []transport.WorkerSummary{aGPU}, prepared.ClusterOptions{MixEngines: true}
-	if got := ChooseGroup(prepared.ClusterOptions{}, "auto", about(workers, nil)); got.Engine != "" {
+	workers, mixed := []transport.WorkerSummary{aGPU}, dispatch.ClusterOptions{MixEngines: true}
+	if got := ChooseGroup(dispatch.ClusterOptions{}, "auto", about(workers, nil)); got.Engine != "" {
 		t.Errorf("without an autoscaler, a run is bound to %s", got.Engine)
 	}
 	if got, err := suitCluster(mixed, plan.DefaultConfig(), about(workers, []feature.Group{cpu, gpu})); err != nil || got.Engine != gpu.Engine {
@@ -128,7 +128,7 @@ func TestOneGroup(t *testing.T) {
 	if got, err := suitCluster(mixed, plan.DefaultConfig(), about(workers, []feature.Group{cpu, gpu})); err != nil || got.Engine != "" || len(got.Classes) != 2 {
 		t.Errorf("mixing two engines: %+v, %v", got, err)
 	}
-	if err := CheckMaxWait(prepared.ClusterOptions{MaxWait: time.Minute}, about(nil, nil)); err == nil {
+	if err := CheckMaxWait(dispatch.ClusterOptions{MaxWait: time.Minute}, about(nil, nil)); err == nil {
 		t.Error("--max-wait was accepted for a coordinator that ignores it")
 	}
 }

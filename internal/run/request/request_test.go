@@ -21,9 +21,9 @@ import (
 	"github.com/drey-sampler/drey/internal/frontend/formula"
 	"github.com/drey-sampler/drey/internal/frontend/golang/tracer"
 	"github.com/drey-sampler/drey/internal/run/source"
+	"github.com/drey-sampler/drey/internal/sampler/dispatch"
 	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/text/dates"
@@ -65,7 +65,7 @@ func ofFormula(t *testing.T, text string) *Request {
 	r := &Request{Name: f.Name(), Data: Data{Single: true, Survey: true}}
 	r.SetModel(source.OfFormula(f, f.Name(), model.F64, plan.Document{Source: text}))
 	r.SetConfig(config(), false)
-	r.SetTerms(prepared.DefaultClusterOptions())
+	r.SetTerms(dispatch.DefaultClusterOptions())
 	return r
 }
 
@@ -151,7 +151,7 @@ func fill(v reflect.Value) {
 // TestNoFieldIsLost fails when a new setting or option is neither stored nor listed here.
 func TestNoFieldIsLost(t *testing.T) {
 	var run settings.Run
-	var terms prepared.ClusterOptions
+	var terms dispatch.ClusterOptions
 	fill(reflect.ValueOf(&run).Elem())
 	fill(reflect.ValueOf(&terms).Elem())
 	r := &Request{Data: Data{Memory: run.Memory}}

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/sampler/dispatch"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/store"
 )
@@ -115,7 +115,7 @@ func (r *Request) Config() (c plan.Config, err error) {
 	return c, c.SetTexts(s.Values)
 }
 
-// Cluster holds the fields of prepared.ClusterOptions that apply to workers of the planner's own version. Those that describe
+// Cluster holds the fields of dispatch.ClusterOptions that apply to workers of the planner's own version. Those that describe
 // the workers are from the time of the request, so that a planner that replaces a lost one makes the same plan.
 type Cluster struct {
 	By         string         `json:"by"`
@@ -136,7 +136,7 @@ type Cluster struct {
 }
 
 // SetTerms stores the options of the run.
-func (r *Request) SetTerms(t prepared.ClusterOptions) {
+func (r *Request) SetTerms(t dispatch.ClusterOptions) {
 	r.Cluster = Cluster{
 		By:         t.By,
 		Priority:   t.Priority,
@@ -156,9 +156,9 @@ func (r *Request) SetTerms(t prepared.ClusterOptions) {
 }
 
 // Terms returns the stored options.
-func (r *Request) Terms() prepared.ClusterOptions {
+func (r *Request) Terms() dispatch.ClusterOptions {
 	c := &r.Cluster
-	return prepared.ClusterOptions{
+	return dispatch.ClusterOptions{
 		By:         c.By,
 		Priority:   c.Priority,
 		Lease:      c.Lease,
@@ -171,6 +171,6 @@ func (r *Request) Terms() prepared.ClusterOptions {
 		Lanes:      c.Lanes,
 		Slots:      c.Slots,
 		Devices:    c.Devices,
-		CPUWorkers: prepared.WorkerGroup{Engine: c.CPUEngine, Slots: c.CPUSlots},
+		CPUWorkers: dispatch.WorkerGroup{Engine: c.CPUEngine, Slots: c.CPUSlots},
 	}
 }

@@ -261,3 +261,9 @@ func ConfigOf(r *store.Run) Config {
 		storedRule:    r.StopRule != nil,
 	}
 }
+
+// UsesPasses reports whether chains request passes over rows outside their programs. It is valid once ShareRows is
+// resolved.
+func (c Config) UsesPasses() bool {
+	return c.Traits().Likelihood == settings.SurrogateLikelihood || c.ShareRows == Yes
+}

@@ -35,34 +35,6 @@ func groupedRows(t *testing.T) (*model.Model, []float64) {
 	return m, position
 }
 
-// TestDeviceGetsWholeRows checks that the job of a GPU's worker has the model's own columns, and that of
-// a CPU's has the parts.
-func TestDeviceGetsWholeRows(t *testing.T) {
-	m, _ := groupedRows(t)
-	cfg := plan.DefaultConfig()
-	cfg.Engine, cfg.Kernel = "xla:cpu", "nuts"
-	opts := DefaultClusterOptions()
-	p, err := New(OnCluster(cfg, opts), modeldata.Model{Model: m})
-	if err != nil {
-		t.Fatal(err)
-	}
-	onCPU, _, err := p.ForCluster(cfg, opts)
-	if err != nil || p.Facts.Parts < 2 {
-		t.Fatalf("a CPU gets %d parts; error %v", p.Facts.Parts, err)
-	}
-	cfg.Engine = "xla:cuda"
-	onGPU, _, err := p.ForCluster(cfg, opts)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if p.Facts.Parts != 0 || len(onGPU.Columns) != len(p.whole.Columns) || len(onGPU.Columns) >= len(onCPU.Columns) {
-		t.Errorf("a GPU gets %d parts and %d columns, and a CPU %d columns", p.Facts.Parts, len(onGPU.Columns), len(onCPU.Columns))
-	}
-	if got, want := len(onGPU.Starts[0].Init.In), len(onCPU.Starts[0].Init.In)-len(onCPU.Columns)+len(onGPU.Columns); got != want {
-		t.Errorf("the start takes %d parameters, want %d", got, want)
-	}
-}
-
 // TestArrangedRows checks that a run's arranged rows give the gradient of the plain ones, with the same bits on any
 // number of threads.
 func TestArrangedRows(t *testing.T) {

@@ -13,9 +13,6 @@ import (
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
-// errBlackBoxHere refuses to send a black box to a cluster.
-var errBlackBoxHere = errors.New("a black-box function runs only in the Python process that has it, not on a cluster: sample it on this machine")
-
 func takesBlackBox(k settings.KernelTraits) bool { return k.BlackBox }
 
 // withBlackBox returns the density of such a model.

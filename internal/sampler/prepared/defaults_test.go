@@ -99,18 +99,6 @@ func TestReasons(t *testing.T) {
 	}
 }
 
-// TestEngineReason checks the reasons for the engine and the batch size, which differ between local and cluster runs.
-func TestEngineReason(t *testing.T) {
-	p, err := New(plan.DefaultConfig(), pairModel(t))
-	if err != nil {
-		t.Fatal(err)
-	}
-	cluster := clusterReasons(p.Reasons, p.Config.Engine)
-	if !strings.HasPrefix(p.Reasons["engine"], "wasm") || cluster["engine"] != clusterEngineReason || cluster["batch"] != clusterBatchReason {
-		t.Errorf("local: %q; cluster: %q", p.Reasons, cluster)
-	}
-}
-
 // TestSizeHelp checks the descriptions of sizes against the packages that compute them.
 func TestSizeHelp(t *testing.T) {
 	help := func(name string) string {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/job"
 	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/store"
@@ -83,4 +84,14 @@ func storedWeights(m *model.Model) (all []store.Weights) {
 		all = append(all, store.Weights(w))
 	}
 	return all
+}
+
+// Job returns the run's job.
+func (p *Sampler) Job() *job.Job {
+	j := &job.Job{Bundle: p.Run.Bundle, Columns: p.Run.Columns, Config: p.Chain, Starts: p.Starts}
+	if len(p.uniqueStarts()) == 1 && len(p.Starts[0].Given) == 0 {
+		j.Starts = p.Starts[:1]
+	}
+	j.Sources = p.Model.Sources()
+	return j
 }

@@ -185,7 +185,7 @@ func (p *Sampler) estimate(platform string, gradient workload.Estimate) *engineC
 
 // whyHopeless says why XLA can't win by an estimate from the chains' own program.
 func (p *Sampler) whyHopeless(c *engineChoice) string {
-	if usesPasses(p.Config) {
+	if p.Config.UsesPasses() {
 		return fmt.Sprintf("the rows are summed in passes, for which drey does not time a device; --engine %s%s uses it", xla.Prefix, c.platform)
 	}
 	return c.whyUntimed()

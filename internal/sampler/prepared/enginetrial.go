@@ -98,11 +98,3 @@ func (p *Sampler) stepSeconds() (seconds float64, err error) {
 	})
 	return seconds, err
 }
-
-// Slots returns how many packs a local run advances at once: one per device, or else one per thread.
-func (p *Sampler) Slots() int {
-	if n := engine.DevicesOf(p.Engines.Main).Count; n > 0 {
-		return min(n, p.Packs())
-	}
-	return min(p.Config.Threads(), p.Packs())
-}

@@ -144,3 +144,15 @@ func (p *Sampler) findReference() (err error) {
 	}
 	return err
 }
+
+// GradientSeconds returns a rough upper bound on the time of a gradient, including its share of a pass over shared
+// rows.
+func (p *Sampler) GradientSeconds() float64 {
+	seconds := p.Facts.Loops.Estimate(p.Run.LogDensity).Seconds
+	if s := p.Run.Surrogate; s != nil && s.Whole != nil && s.Sum != nil {
+		height := s.Sum.In[len(s.Sum.In)-1].Shape[0]
+		rows := p.Facts.Loops.Estimate(s.Sum).Seconds
+		seconds += 2 * rows * float64(s.Rows) / float64(height) / float64(p.Config.Threads())
+	}
+	return seconds
+}

@@ -17,9 +17,6 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// fitRounds is the number of rounds per block of a long fit, so that a crash loses at most a tenth of it.
-const fitRounds = 5
-
 // subsamples reports whether the run uses the minibatches that the model's plates request.
 func (p *Sampler) subsamples() bool {
 	c := &p.Config

@@ -3,7 +3,6 @@ package prepared
 // This file fits a transport map for chains in mixed precision, and chooses the workers that suit a map.
 
 import (
-	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/transportmap"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -40,30 +39,4 @@ func scanSteps(r *tensor.Region) (steps int) {
 		steps += inner
 	}
 	return steps
-}
-
-// WorkerGroup describes a cluster's workers of one engine.
-type WorkerGroup struct {
-	Engine string // "" if there is no such group
-	Slots  int
-}
-
-// cpuWorkersReason is recorded for the engine of a run that goes to ClusterOptions.CPUWorkers.
-const cpuWorkersReason = "the transport map has sequential solves, which suit CPU workers"
-
-// groupReason is recorded for the engine of a run that names none, and goes to ClusterOptions.Engine.
-const groupReason = "a run uses one group of workers: the CPUs, if the cluster has any"
-
-// chooseWorkers returns the workers that may take a run, given the requested engine, and whether they vectorise a pack.
-func (p *Sampler) chooseWorkers(engine string, opts ClusterOptions) (workers WorkerGroup, lanes bool) {
-	if engine == engines.Auto && opts.Engine != "" && opts.Engine != engines.Auto {
-		p.Reasons["engine"] = groupReason
-		engine = opts.Engine
-	}
-	if opts.CPUWorkers.Engine == "" || !p.HasSequentialMap() {
-		return WorkerGroup{Engine: engine, Slots: opts.Slots}, p.Config.Lanes
-	}
-	lanes = engines.Named(opts.CPUWorkers.Engine).Vectorises()
-	p.Reasons["engine"] = cpuWorkersReason
-	return opts.CPUWorkers, lanes
 }

@@ -5,16 +5,16 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
-// This file chooses how many chains are vectorised together, which does not change the draws.
+// This file chooses how many chains share a pack, and how many are vectorised together, which does not change the draws.
 
-// The reasons for a cluster run's engine and batch size, which submission chooses instead.
+// How a local run is divided into packs.
 const (
-	clusterEngineReason = "the run is not restricted to the workers of one engine"
-	clusterBatchReason  = "the chains are divided evenly into packs, which the workers lease"
+	minLocalPacks = 32   // minimum number of packs, given enough chains
+	maxLocalWidth = 64   // maximum chains per unbatched pack, within MaxPacks
+	MaxPacks      = 1024 // packs that a worker holds at once
 )
 
 // maxChainsPerPass bounds the chains that share a pass over the rows, since with surrogate they all wait for the
@@ -28,13 +28,13 @@ func batchWidth(c plan.Config, engineName string, devices int, columns []model.C
 		return min(c.Batch, c.Chains), ""
 	}
 	balanced := func(most int) int {
-		if usesPasses(c) { // a pass already uses all devices
-			return balancedWidth(c.Chains, most, 1)
+		if c.UsesPasses() { // a pass already uses all devices
+			return BalancedWidth(c.Chains, most, 1)
 		}
-		return balancedWidth(c.Chains, most, max(1, devices))
+		return BalancedWidth(c.Chains, most, max(1, devices))
 	}
 	switch traits := engines.Named(engineName); {
-	case usesPasses(c):
+	case c.UsesPasses():
 		return balanced(maxChainsPerPass), "the chains of a pack share each pass over the rows"
 	case traits.VectorisesOnCPU():
 		return balanced(traits.Pack), "XLA fills the CPU's vectors with chains, and wider packs overflow its caches"
@@ -47,8 +47,8 @@ func batchWidth(c plan.Config, engineName string, devices int, columns []model.C
 	return 1, "the data fit in the CPU's caches or are grouped rows, or each chain has its own thread"
 }
 
-// balancedWidth returns the largest number of chains per pack, up to most, that gives each device as many equal packs.
-func balancedWidth(chains, most, devices int) int {
+// BalancedWidth returns the largest number of chains per pack, up to most, that gives each device as many equal packs.
+func BalancedWidth(chains, most, devices int) int {
 	packs := (chains + devices*most - 1) / (devices * most) * devices
 	return (chains + packs - 1) / packs
 }
@@ -76,8 +76,26 @@ func (p *Sampler) setBatch() {
 	}
 }
 
-// usesPasses reports whether chains request passes over rows outside their programs. It is valid once ShareRows is
-// resolved.
-func usesPasses(c plan.Config) bool {
-	return c.Traits().Likelihood == settings.SurrogateLikelihood || c.ShareRows == plan.Yes
+// Width returns the number of chains per pack: the batch size, or a few chains that run one after another.
+func (p *Sampler) Width() int {
+	if p.Chain.Batch > 0 {
+		return p.Batch
+	}
+	atLeast, packs := (p.Config.Chains+MaxPacks-1)/MaxPacks, minLocalPacks
+	// There may be a core for each chain. A stored run must get the packs that it began with.
+	if p.Config.ManyShortChains() || p.Config.Traits().Lockstep {
+		packs = plan.MaxAutoChains
+	}
+	return max(atLeast, min(maxLocalWidth, (p.Config.Chains+packs-1)/packs))
+}
+
+// Packs returns the number of packs.
+func (p *Sampler) Packs() int { return (p.Config.Chains + p.Width() - 1) / p.Width() }
+
+// Slots returns how many packs a local run advances at once: one per device, or else one per thread.
+func (p *Sampler) Slots() int {
+	if n := engine.DevicesOf(p.Engines.Main).Count; n > 0 {
+		return min(n, p.Packs())
+	}
+	return min(p.Config.Threads(), p.Packs())
 }

@@ -1,6 +1,7 @@
-package prepared
+package dispatch
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/job"
 	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/text/phrase"
@@ -69,6 +71,9 @@ type ClusterOptions struct {
 	Priority store.Priority // relative to other runs that compete for the workers
 }
 
+// errBlackBoxHere refuses to send a black box to a cluster.
+var errBlackBoxHere = errors.New("a black-box function runs only in the Python process that has it, not on a cluster: sample it on this machine")
+
 // ErrNoBarrier means that a run has no barrier to which a deadline could apply. Its chains adapt separately, or its
 // warmup is so short that every decision needs all of them.
 var ErrNoBarrier = message.New("a warmup deadline needs chains that wait for each other: --adapt pooled, and at least 40 warmup iterations")
@@ -81,23 +86,23 @@ func DefaultClusterOptions() ClusterOptions {
 // Manifest returns a run's job and manifest for a cluster. The manifest lacks only the fields that Job.Put sets.
 // Workers with this drey version and engine produce the same draws as a local run of the configuration.
 func Manifest(cfg plan.Config, m modeldata.Model, opts ClusterOptions) (*job.Job, *transport.Manifest, error) {
-	p, err := New(OnCluster(cfg, opts), m)
+	p, err := prepared.New(OnCluster(cfg, opts), m)
 	if err != nil {
 		return nil, nil, err
 	}
-	return p.ForCluster(cfg, opts)
+	return ForCluster(p, cfg, opts)
 }
 
 // ForCluster is Manifest for the plan of OnCluster(cfg, opts).
-func (p *Sampler) ForCluster(cfg plan.Config, opts ClusterOptions) (*job.Job, *transport.Manifest, error) {
+func ForCluster(p *prepared.Sampler, cfg plan.Config, opts ClusterOptions) (*job.Job, *transport.Manifest, error) {
 	if p.Run.HasBlackBox() {
 		return nil, nil, &plan.InputError{Err: errBlackBoxHere}
 	}
 	cfg.Chains, cfg.Draws = p.Config.Chains, p.Config.Draws // the plan may have chosen them
-	workers, lanes := p.chooseWorkers(cfg.Engine, opts)
+	workers, lanes := chooseWorkers(p, cfg.Engine, opts)
 	onDevice := engines.Named(workers.Engine).Device || (opts.Devices > 0 && lanes)
 	if onDevice {
-		if err := p.suitDevice(); err != nil {
+		if err := p.SuitDevice(); err != nil {
 			return nil, nil, err
 		}
 	}
@@ -108,19 +113,19 @@ func (p *Sampler) ForCluster(cfg plan.Config, opts ClusterOptions) (*job.Job, *t
 	run.Seconds = p.Seconds
 	width := packWidth(cfg.Chains, cfg.Batch, workers.Slots, lanes)
 	if opts.Devices > 0 && cfg.Batch == 0 {
-		width = max(width, balancedWidth(cfg.Chains, engines.DevicePack, opts.Devices))
+		width = max(width, prepared.BalancedWidth(cfg.Chains, engines.DevicePack, opts.Devices))
 	}
 	if p.Config.ShareRows == plan.Yes { // one request serves all chains of a pack
 		width = p.Batch
 	}
 	packs := (cfg.Chains + width - 1) / width
-	drawSeconds := p.drawSeconds(width, onDevice) * float64(cfg.Thin)
+	drawSeconds := drawSeconds(p, width, onDevice) * float64(cfg.Thin)
 	size := func(draws int) int { return clusterBlock(draws, packs, drawSeconds, p.Config.ShareRows == plan.Yes) }
 	c := partition{width: width,
 		warm:  size(max(cfg.Warmup, cfg.Draws)), // few draws do not justify many warmup blocks, each of which costs a disk write
 		drawn: size(cfg.Draws),                  // also for a run without draws, in case it is extended
 	}
-	j, manifest, err := p.submission(run, workers.Engine, c, opts)
+	j, manifest, err := submission(p, run, workers.Engine, c, opts)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -158,25 +163,25 @@ func OnCluster(c plan.Config, opts ClusterOptions) plan.Config {
 	return c
 }
 
-// Submission is Manifest for one data set of a Series configured by OnCluster. engine is the originally requested
+// ForMember is Manifest for one data set of a Series configured by OnCluster. engine is the originally requested
 // engine, and width the maximum chains per pack. Such runs are only summarised, so they keep no inputs and use the
 // longest possible blocks, since each block costs messages and a disk write.
-func (p Member) Submission(engine string, width int, opts ClusterOptions) (*job.Job, *transport.Manifest, error) {
+func ForMember(p prepared.Member, engine string, width int, opts ClusterOptions) (*job.Job, *transport.Manifest, error) {
 	c := partition{width: min(p.Config.Chains, width), warm: max(1, p.Config.Warmup)}
 	c.drawn = max(minBlock, blockBytes/max(1, c.width*p.Outlined.Schema.RowBytes()))
 	if engines.Named(engine).Device || opts.Devices > 0 {
-		if err := p.suitDevice(); err != nil {
+		if err := p.SuitDevice(); err != nil {
 			return nil, nil, err
 		}
 	}
-	return p.submission(p.Outlined, engine, c, opts)
+	return submission(p.Sampler, p.Outlined, engine, c, opts)
 }
 
 // partition holds the chains per pack, and the maximum block sizes in warmup and in sampling.
 type partition struct{ width, warm, drawn int }
 
 // submission returns a run's job, without files, and its manifest. wanted is the requested engine.
-func (p *Sampler) submission(run store.Run, wanted string, c partition, opts ClusterOptions) (*job.Job, *transport.Manifest, error) {
+func submission(p *prepared.Sampler, run store.Run, wanted string, c partition, opts ClusterOptions) (*job.Job, *transport.Manifest, error) {
 	cfg := p.Config
 	run.Defaults = clusterReasons(run.Defaults, wanted)
 	if files := p.Model.Rows.Source(); files != nil {
@@ -223,7 +228,7 @@ func (p *Sampler) submission(run store.Run, wanted string, c partition, opts Clu
 		c.warm = fitRounds
 	}
 	if cfg.Draws > 0 {
-		c.drawn = blockDraws(cfg.Draws, p.ruleBlock(c.drawn))
+		c.drawn = blockDraws(cfg.Draws, ruleBlock(p, c.drawn))
 	}
 	late := uint32(lateMillis)
 	if p.Chain.Kernel.Traits().Lockstep { // its whole warmup is one block, however long that takes
@@ -247,6 +252,12 @@ const (
 
 // deltaSchemas is feature.DeltaSchemas, which keeps a run from the versions that ignore a Delta table's schema.
 const deltaSchemas = "delta_schemas"
+
+// The reasons for a cluster run's engine and batch size, which submission chooses instead.
+const (
+	clusterEngineReason = "the run is not restricted to the workers of one engine"
+	clusterBatchReason  = "the chains are divided evenly into packs, which the workers lease"
+)
 
 // clusterReasons returns a copy of the reasons for a run's defaults, with those that differ on a cluster replaced.
 func clusterReasons(local map[string]string, engine string) map[string]string {
@@ -280,4 +291,30 @@ func packWidth(chains, batch, slots int, lanes bool) int {
 		width--
 	}
 	return width
+}
+
+// WorkerGroup describes a cluster's workers of one engine.
+type WorkerGroup struct {
+	Engine string // "" if there is no such group
+	Slots  int
+}
+
+// cpuWorkersReason is recorded for the engine of a run that goes to ClusterOptions.CPUWorkers.
+const cpuWorkersReason = "the transport map has sequential solves, which suit CPU workers"
+
+// groupReason is recorded for the engine of a run that names none, and goes to ClusterOptions.Engine.
+const groupReason = "a run uses one group of workers: the CPUs, if the cluster has any"
+
+// chooseWorkers returns the workers that may take a run, given the requested engine, and whether they vectorise a pack.
+func chooseWorkers(p *prepared.Sampler, engine string, opts ClusterOptions) (workers WorkerGroup, lanes bool) {
+	if engine == engines.Auto && opts.Engine != "" && opts.Engine != engines.Auto {
+		p.Reasons["engine"] = groupReason
+		engine = opts.Engine
+	}
+	if opts.CPUWorkers.Engine == "" || !p.HasSequentialMap() {
+		return WorkerGroup{Engine: engine, Slots: opts.Slots}, p.Config.Lanes
+	}
+	lanes = engines.Named(opts.CPUWorkers.Engine).Vectorises()
+	p.Reasons["engine"] = cpuWorkersReason
+	return opts.CPUWorkers, lanes
 }

@@ -1,9 +1,14 @@
-package prepared
+package dispatch
 
 import (
+	"strings"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/pkg/dist"
+	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -62,4 +67,25 @@ func TestPacksOfACluster(t *testing.T) {
 			t.Errorf("%+v: packs of %d chains", x, m.Width)
 		}
 	}
+}
+
+// TestEngineReason checks the reasons for the engine and the batch size, which differ between local and cluster runs.
+func TestEngineReason(t *testing.T) {
+	p, err := prepared.New(plan.DefaultConfig(), pairModel(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	cluster := clusterReasons(p.Reasons, p.Config.Engine)
+	if !strings.HasPrefix(p.Reasons["engine"], "wasm") || cluster["engine"] != clusterEngineReason || cluster["batch"] != clusterBatchReason {
+		t.Errorf("local: %q; cluster: %q", p.Reasons, cluster)
+	}
+}
+
+func pairModel(t *testing.T) modeldata.Model {
+	t.Helper()
+	m, err := model.New("pair", model.F64.Float(), func(c *model.Context, _ struct{}) { c.Plate("n", 2).Sample("x", dist.Normal(0, 1)) }, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return modeldata.Model{Model: m}
 }

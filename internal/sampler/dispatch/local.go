@@ -1,4 +1,6 @@
-package prepared
+// Package dispatch divides a prepared run into the packs and blocks that a coordinator leases, and describes them in a manifest:
+// for the worker in this process (local.go), or for a cluster (cluster.go).
+package dispatch
 
 import (
 	"encoding/json"
@@ -6,17 +8,17 @@ import (
 	"math"
 
 	"github.com/drey-sampler/drey/internal/execute/engines"
+	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/sampler/job"
 	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// How a local run is divided into packs and blocks. None of this changes the draws.
+// How a local run is divided into blocks. None of this changes the draws.
 const (
-	minLocalPacks = 32      // minimum number of packs, given enough chains
-	maxLocalWidth = 64      // maximum chains per unbatched pack, within MaxPacks
 	blockSeconds  = 0.5     // rough maximum duration of a block
 	maxRuleBlocks = 1 << 22 // blocks up to the limit on draws; a coordinator takes four times as many
 	blockBytes    = 2 << 20 // target size of a block, which makes per-block costs negligible
@@ -26,7 +28,6 @@ const (
 	hugeRow       = 256 << 10 // above this one they have a minimum length, however long a draw takes
 	minHugeRows   = 4         // draws, even beyond maxRowBytes; after warmup a state is about as long
 	minHugeWarmup = 32        // transitions; in warmup a state is about 20 draws long
-	MaxPacks      = 1024      // packs that a worker holds at once
 	leaseMillis   = 3_600_000 // the worker never outlives its coordinator
 )
 
@@ -37,34 +38,19 @@ const (
 	maxPackBytes = 16 << 20
 )
 
-// Width returns the number of chains per pack: the batch size, or a few chains that run one after another.
-func (p *Sampler) Width() int {
-	if p.Chain.Batch > 0 {
-		return p.Batch
-	}
-	atLeast, packs := (p.Config.Chains+MaxPacks-1)/MaxPacks, minLocalPacks
-	// There may be a core for each chain. A stored run must get the packs that it began with.
-	if p.Config.ManyShortChains() || p.Config.Traits().Lockstep {
-		packs = plan.MaxAutoChains
-	}
-	return max(atLeast, min(maxLocalWidth, (p.Config.Chains+packs-1)/packs))
-}
+// A block ends with all chains waiting for the slowest, and with their states crossing to the host. On a device it therefore has
+// deviceRows draws of each chain if they fit in maxDeviceBytes, and more within deviceBytes.
+const (
+	deviceRows     = 32
+	deviceBytes    = 64 << 20
+	maxDeviceBytes = 256 << 20
+)
 
-// Packs returns the number of packs.
-func (p *Sampler) Packs() int { return (p.Config.Chains + p.Width() - 1) / p.Width() }
+// fitRounds is the number of rounds per block of a long fit, so that a crash loses at most a tenth of it.
+const fitRounds = 5
 
-// Job returns the run's job.
-func (p *Sampler) Job() *job.Job {
-	j := &job.Job{Bundle: p.Run.Bundle, Columns: p.Run.Columns, Config: p.Chain, Starts: p.Starts}
-	if len(p.uniqueStarts()) == 1 && len(p.Starts[0].Given) == 0 {
-		j.Starts = p.Starts[:1]
-	}
-	j.Sources = p.Model.Sources()
-	return j
-}
-
-// Manifest returns the manifest for a run whose worker is in this process and already has the job.
-func (p *Sampler) Manifest(run *store.Run) (*transport.Manifest, error) {
+// Local returns the manifest for a run whose worker is in this process and already has the job.
+func Local(p *prepared.Sampler, run *store.Run) (*transport.Manifest, error) {
 	width := p.Width()
 	row := max(1, width*run.Schema.RowBytes())
 	rows, seconds := max(blockBytes/row, min(minBlockRows, maxRowBytes/row)), blockSeconds
@@ -76,7 +62,7 @@ func (p *Sampler) Manifest(run *store.Run) (*transport.Manifest, error) {
 	if onDevice {
 		rows, seconds = max(rows, deviceBlockRows(row)), packSeconds
 	}
-	transition := p.drawSeconds(width, onDevice)
+	transition := drawSeconds(p, width, onDevice)
 	warm, draws := int(min(seconds/transition, math.MaxInt32)), int(min(seconds/transition/float64(p.Config.Thin), math.MaxInt32))
 	if p.Config.IsVariational() { // each of its warmup transitions has many steps
 		warm = int(min(seconds/transition*plan.TypicalSteps*float64(p.Config.Warmup)/float64(p.Config.Steps), math.MaxInt32))
@@ -90,7 +76,7 @@ func (p *Sampler) Manifest(run *store.Run) (*transport.Manifest, error) {
 	if draws = min(draws, rows); p.Config.SaveWarmup {
 		warm = min(warm, rows)
 	}
-	draws = p.ruleBlock(draws)
+	draws = ruleBlock(p, draws)
 	m := &transport.Manifest{
 		Chains: uint32(p.Config.Chains), Width: uint32(width), Warmup: job.Warmup(p.Chain, blockDraws(p.Config.Warmup, warm)),
 		Block: uint32(blockDraws(p.Config.Draws, draws)), Draws: uint64(p.Config.Draws), Stop: p.Config.StopRule(), Lease: leaseMillis,
@@ -111,7 +97,7 @@ func (p *Sampler) Manifest(run *store.Run) (*transport.Manifest, error) {
 
 // ruleBlock returns the draws per chain in a block of sampling, given their number without regard to Config.RuleBlock.
 // Many short chains have the same blocks on a cluster as on one machine, and so stop at the same draw.
-func (p *Sampler) ruleBlock(draws int) int {
+func ruleBlock(p *prepared.Sampler, draws int) int {
 	n := p.Config.RuleBlock()
 	if n == 0 {
 		return draws
@@ -121,18 +107,6 @@ func (p *Sampler) ruleBlock(draws int) int {
 		draws = min(max(minHugeRows, maxRowBytes/max(1, schema.RowBytes())), maxBlock)
 	}
 	return max(min(draws, n), p.Config.Draws/maxRuleBlocks)
-}
-
-// GradientSeconds returns a rough upper bound on the time of a gradient, including its share of a pass over shared
-// rows.
-func (p *Sampler) GradientSeconds() float64 {
-	seconds := p.Facts.Loops.Estimate(p.Run.LogDensity).Seconds
-	if s := p.Run.Surrogate; s != nil && s.Whole != nil && s.Sum != nil {
-		height := s.Sum.In[len(s.Sum.In)-1].Shape[0]
-		rows := p.Facts.Loops.Estimate(s.Sum).Seconds
-		seconds += 2 * rows * float64(s.Rows) / float64(height) / float64(p.Config.Threads())
-	}
-	return seconds
 }
 
 // blockDraws returns the block size for a phase with the given number of draws. It is between 1 and most, and if
@@ -146,4 +120,30 @@ func blockDraws(draws, most int) int {
 		}
 	}
 	return best
+}
+
+// drawSeconds returns a rough upper bound on the time of a transition of a pack.
+func drawSeconds(p *prepared.Sampler, width int, onDevice bool) float64 {
+	step := p.GradientSeconds() * float64(width)
+	costs := engines.DeviceCosts
+	switch {
+	case !onDevice:
+	case p.Config.UsesPasses(): // the host drives a pass, with a call for each shard
+		step += float64(costs.Call * float64(p.Facts.Rows/pass.ShardRows))
+	default:
+		costs.Byte *= slowCard
+		costs.Operation *= slowCard
+		step = plan.StepSeconds(costs, p.Facts.Loops.Estimate(p.Run.LogDensity), width)
+	}
+	return plan.TypicalSteps * step
+}
+
+// slowCard is how much slower the memory and the f64 arithmetic of a consumer's card may be. A block that takes too long delays
+// checkpoints, and one that is too short costs little.
+const slowCard = 10
+
+// deviceBlockRows returns the most draws of each chain in a device's block, given the bytes of a draw of all chains.
+func deviceBlockRows(rowBytes int) int {
+	rows := max(min(deviceRows, maxDeviceBytes/rowBytes), deviceBytes/rowBytes)
+	return min(max(rows, 1), packRows)
 }
