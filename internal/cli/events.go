@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/sampler/autoengine"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/text/message"
@@ -62,7 +63,7 @@ func (e *events) Begin(title string) { e.write(event{Event: "begin", Text: title
 // Note reports a line that is neither a result nor an error.
 func (e *events) Note(line string) {
 	note := event{Event: "note", Text: line}
-	if strings.HasPrefix(line, prepared.PlanLabel) || strings.HasPrefix(line, prepared.EngineLabel) {
+	if strings.HasPrefix(line, prepared.PlanLabel) || strings.HasPrefix(line, autoengine.Label) {
 		note.Kind = message.Plan
 	}
 	e.write(note)

@@ -97,3 +97,12 @@ func Slow(name string) string {
 func XLAConfig(gpuMemory float64) xla.Config {
 	return xla.Config{GPUMemory: gpuMemory, Programs: os.Getenv(ProgramsVariable)}
 }
+
+// BestPlatform returns the best available XLA platform, if this build supports XLA and a plugin is installed.
+func BestPlatform() (platform string, ok bool) {
+	if xla.Built() != nil {
+		return "", false
+	}
+	platform, _, err := plugin.Best()
+	return platform, err == nil
+}

@@ -12,6 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 	"github.com/drey-sampler/drey/internal/rows/pass"
+	"github.com/drey-sampler/drey/internal/sampler/autoengine"
 	"github.com/drey-sampler/drey/internal/sampler/check"
 	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
@@ -44,7 +45,7 @@ func Run(ctx context.Context, cfg plan.Config, m modeldata.Model, events func(Pr
 	}
 	chosen := Stage(cfg.Stage, "choosing the engine")
 	choosing := time.Now()
-	err = p.ChooseEngine()
+	err = autoengine.Choose(p)
 	p.Seconds.Engine = secondsSince(choosing)
 	chosen()
 	if err != nil {

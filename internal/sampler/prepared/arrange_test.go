@@ -43,7 +43,7 @@ func TestArrangedRows(t *testing.T) {
 		cfg := plan.DefaultConfig()
 		cfg.Engine, cfg.Reduce, cfg.Workers, cfg.Kernel = "wasm", reduce, workers, "nuts"
 		p, err := New(cfg, modeldata.Model{Model: m})
-		if err != nil || p.arranged != reduce {
+		if err != nil || p.Arranged != reduce {
 			t.Fatalf("reduce %t: the rows are not arranged accordingly; error %v", reduce, err)
 		}
 		in := [][]byte{engine.Bytes(tensor.ArrayOf(tensor.F64, []int{len(position)}, position))}

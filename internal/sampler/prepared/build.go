@@ -101,12 +101,12 @@ func (b *builder) arrangeRows() (run *model.Reduced, err error) {
 		}
 		rows := run
 		run, err = rows.DivideSubjects()
-		b.divided = run != rows
+		b.Divided = run != rows
 		return err
 	}); err != nil {
 		return nil, message.Errorf("%w; --no-reduce leaves the rows as they are", err)
 	}
-	b.arranged = run != b.base
+	b.Arranged = run != b.base
 	return run, nil
 }
 

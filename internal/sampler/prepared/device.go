@@ -1,8 +1,11 @@
 package prepared
 
-// This file gives a run on a GPU or TPU the programs that suit one.
+// This file gives a run on XLA, and on a GPU or TPU, the plan and the programs that suit it.
 
 import (
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 )
@@ -19,15 +22,59 @@ func (p *Sampler) suitEngine() error {
 // kernels for each part, and its compiler joins the parts of a matrix again in every step. The work on the host, which
 // comes before, keeps them.
 func (p *Sampler) SuitDevice() error {
-	if !p.arranged || p.Form != plan.InChains {
+	if !p.Arranged || p.Form != plan.InChains {
 		return nil
 	}
-	p.arranged = false
-	p.divided = false
+	p.Arranged = false
+	p.Divided = false
 	modes := p.Run.Manifest.Modes
 	if err := p.sample(p.whole); err != nil {
 		return err
 	}
 	p.Run.Manifest.Modes = modes
 	return nil
+}
+
+// offerXLAPlan sets XLAPlan. A run whose engine is left to drey is planned for wasm, so that a plugin changes nothing unless
+// the run moves to it. But the forms that divide a gradient among cores are slow on XLA, which therefore gets a second
+// plan from the same measurements. It is made only if the run is long enough for a trial.
+func (b *builder) offerXLAPlan() error {
+	if _, ok := engines.BestPlatform(); !ok || b.given.Engine != engines.Auto || b.given.Cluster != nil {
+		return nil
+	}
+	starts := slices.Clone(b.Starts) // build changes them
+	b.XLAPlan = func() (*Sampler, error) {
+		facts := b.facts
+		facts.XLATrial = true
+		second, err := plan.Decide(b.given, facts)
+		isSame := second.Form == b.Form && !b.Divided
+		if err != nil || second.Next != plan.Nothing || isSame { // what the measurements had opened is closed by now
+			return b.Sampler, nil
+		}
+		x := *b
+		x.Sampler = new(*b.Sampler)
+		x.Plan, x.Starts, x.wholeBatches = second, slices.Clone(starts), true
+		x.XLAPlan, x.Arranged, x.Divided = nil, false, false
+		if len(b.given.Transport.Text) == 0 { // a flow's density is not arranged
+			x.inChains = x.arrangeRows
+		}
+		if err := x.build(); err != nil {
+			return nil, err
+		}
+		x.Run.Manifest.Modes = b.Run.Manifest.Modes
+		return x.Sampler, x.configureChains()
+	}
+	return nil
+}
+
+// On returns a copy of the sampler for an XLA engine.
+func (p *Sampler) On(eng engine.Engine) (*Sampler, error) {
+	q := *p
+	q.Engines.Main, q.Plan = eng, p.OnXLA()
+	q.Chain.HalveSteps = q.Config.HalveSteps
+	if err := q.suitEngine(); err != nil {
+		return nil, err
+	}
+	q.setBatch()
+	return &q, nil
 }

@@ -53,15 +53,15 @@ func BalancedWidth(chains, most, devices int) int {
 	return (chains + packs - 1) / packs
 }
 
-// batchOn returns the number of chains per pack on an engine, and the reason unless the user gave it.
-func (p *Sampler) batchOn(eng engine.Engine) (chains int, why string) {
+// BatchOn returns the number of chains per pack on an engine, and the reason unless the user gave it.
+func (p *Sampler) BatchOn(eng engine.Engine) (chains int, why string) {
 	return batchWidth(p.Config, eng.Name(), engines.Devices(eng), p.Run.Read)
 }
 
 // setBatch sets the pack width once the engine is known, and records the reasons for both.
 func (p *Sampler) setBatch() {
 	var why string
-	if p.Batch, why = p.batchOn(p.Engines.Main); why != "" && !p.Config.Stored {
+	if p.Batch, why = p.BatchOn(p.Engines.Main); why != "" && !p.Config.Stored {
 		p.Reasons["batch"] = why
 	}
 	if p.Chain.Batch = 0; p.Batch > 1 {

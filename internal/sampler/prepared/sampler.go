@@ -34,27 +34,28 @@ import (
 // Sampler is a run before its chains exist: its plan, and the programs that execute it.
 type Sampler struct {
 	plan.Plan
-	Model   modeldata.Model
-	Engines engines.Set
-	Bundle  *model.Bundle
-	Run     *model.Reduced // what the chains run: Bundle, or a form that reads fewer rows
-	Starts  []chain.Start
-	Chain   chain.Config
-	Batch   int // chains per pack
-	Began   time.Time
+	Model    modeldata.Model
+	Engines  engines.Set
+	Bundle   *model.Bundle
+	Run      *model.Reduced // what the chains run: Bundle, or a form that reads fewer rows
+	Starts   []chain.Start
+	Chain    chain.Config
+	Batch    int // chains per pack
+	Began    time.Time
+	Arranged bool // Run has sorted and split rows
+	Divided  bool // Run has subjects in parts
+	// XLAPlan makes the sampler to try on XLA. It is nil if the engine is not left to drey, and keeps the measurements alive.
+	XLAPlan func() (*Sampler, error)
 	// Seconds are those of the stages before compilation.
 	Seconds store.Seconds
 
 	posterior func() (*density.Density, error) // see Posterior
-	xlaPlan   func() (*Sampler, error)         // see offerXLAPlan; nil if the run's own plan serves on XLA
 
 	given        plan.Config         // before defaults were resolved
 	unmapped     *model.Reduced      // Run without its transport map
 	whole        *model.Reduced      // the model before its rows and subjects were arranged
 	fitted       *transportmap.Map   // nil if the chains have none
 	modelStarts  []chain.Start       // Starts for Bundle
-	arranged     bool                // Run has sorted and split rows
-	divided      bool                // Run has subjects in parts
 	modes        []bundle.Mode       // what findModes found
 	jumpStarts   [][]float64         // see store.Run.JumpStarts
 	modeSearch   *store.ModeSearch   // what the audit found

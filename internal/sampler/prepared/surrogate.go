@@ -28,7 +28,7 @@ func (b *builder) separateRows() error {
 		cut, err = b.base.Cut("")
 	}
 	if errors.As(err, new(*reduce.Obstacle)) {
-		if run, failure := b.inChains(); failure == nil && b.divided {
+		if run, failure := b.inChains(); failure == nil && b.Divided {
 			err = fmt.Errorf("its subjects already run in %d parts on the idle cores of each chain's machine", run.Parts)
 		}
 	}

@@ -1,10 +1,9 @@
-package prepared
+package autoengine
 
 import (
 	"fmt"
 
 	"github.com/drey-sampler/drey/internal/engine/xla"
-	"github.com/drey-sampler/drey/internal/engine/xla/plugin"
 	"github.com/drey-sampler/drey/internal/execute/engines"
 )
 
@@ -103,13 +102,4 @@ func duration(seconds float64) string {
 		}
 	}
 	return fmt.Sprintf("%.3g ns", seconds*1e9)
-}
-
-// accelerator returns the best available XLA platform, if this build supports XLA and a plugin is installed.
-func accelerator() (platform string, ok bool) {
-	if xla.Built() != nil {
-		return "", false
-	}
-	platform, _, err := plugin.Best()
-	return platform, err == nil
 }

@@ -1,4 +1,4 @@
-package prepared
+package autoengine
 
 import (
 	"strings"
@@ -10,7 +10,7 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/version"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -73,11 +73,11 @@ func auto(t *testing.T) (engine string, notices []string) {
 	cfg := plan.DefaultConfig()
 	cfg.Warmup, cfg.Draws = 50, 50
 	cfg.Notice = func(line string) { notices = append(notices, line) }
-	p, err := New(cfg, pairModel(t))
+	p, err := prepared.New(cfg, pairModel(t))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := p.ChooseEngine(); err != nil {
+	if err := Choose(p); err != nil {
 		t.Fatal(err)
 	}
 	run, _, err := p.Describe()
@@ -85,25 +85,6 @@ func auto(t *testing.T) (engine string, notices []string) {
 		t.Fatal(err)
 	}
 	return run.Settings.Engine, notices
-}
-
-// TestWidths checks that packs are balanced and follow the device's or the user's width.
-func TestWidths(t *testing.T) {
-	large := []model.Column{{Bytes: make([]byte, 8<<20)}}
-	if got, _ := batchWidth(plan.Config{Run: settings.Run{Settings: settings.Settings{Chains: 4}, Workers: 2}}, "wasm", 0, large); got != 2 {
-		t.Errorf("4 chains of large data on two cores: packs of %d, want 2", got)
-	}
-	for _, c := range []struct {
-		engine              string
-		chains, asked, want int
-	}{
-		{"wasm", 1000, 0, 1}, {"wasm", 5, 9, 5}, {"xla:cpu", 40, 0, 40}, {"xla:cpu", 100, 0, 50}, {"xla:cpu", 10_000, 0, 64},
-		{"xla:cpu", 10_000, 256, 256}, {"xla:cuda", 1000, 0, 1000}, {"xla:cuda", 1500, 0, 750},
-	} {
-		if got, _ := batchWidth(plan.Config{Run: settings.Run{Settings: settings.Settings{Chains: c.chains, Batch: c.asked}}}, c.engine, 0, nil); got != c.want {
-			t.Errorf("%d chains on %s, %d asked for: packs of %d, want %d", c.chains, c.engine, c.asked, got, c.want)
-		}
-	}
 }
 
 // TestAutoWithoutPlugin checks that nothing is measured or reported if there is no choice.
@@ -120,7 +101,7 @@ func TestAutoWithoutPlugin(t *testing.T) {
 // TestAutoWithXLA checks that a run that would finish before XLA compiles uses wasm, without a notice, and that run.json
 // names the chosen engine.
 func TestAutoWithXLA(t *testing.T) {
-	if _, ok := accelerator(); !ok {
+	if _, ok := engines.BestPlatform(); !ok {
 		require.Skip(t, "xla", "no XLA plugin is installed; make test-xla installs one")
 	}
 	if engine, notices := auto(t); engine != engines.Wasm || len(notices) != 0 {
@@ -128,7 +109,7 @@ func TestAutoWithXLA(t *testing.T) {
 	}
 	cfg := plan.DefaultConfig()
 	cfg.Chains = 7
-	p, err := New(cfg, pairModel(t))
+	p, err := prepared.New(cfg, pairModel(t))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -137,14 +118,14 @@ func TestAutoWithXLA(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := p.measure(eng, &c); err != nil {
+	if err := measure(p, eng, &c); err != nil {
 		t.Fatal(err)
 	}
 	if c.pack.width != 7 || !(c.pack.seconds > 0) {
 		t.Errorf("measured %+v", c.pack)
 	}
 	p.Config.Batch = 3
-	p.adopt(engineVerdict{onXLA: movedTo(t, p, eng)})
+	adopt(p, engineVerdict{onXLA: movedTo(t, p, eng)})
 	run, _, err := p.Describe()
 	if err != nil {
 		t.Fatal(err)

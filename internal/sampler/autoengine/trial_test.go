@@ -1,4 +1,4 @@
-package prepared
+package autoengine
 
 import (
 	"errors"
@@ -9,6 +9,7 @@ import (
 	"github.com/drey-sampler/drey/internal/engine/wasm"
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -43,12 +44,12 @@ func TestTrySampler(t *testing.T) {
 	} {
 		cfg, said := plan.DefaultConfig(), ""
 		cfg.Chains, cfg.Notice = 6, func(line string) { said += line }
-		p, err := New(cfg, pairModel(t))
+		p, err := prepared.New(cfg, pairModel(t))
 		if err != nil {
 			t.Fatal(err)
 		}
 		choice := &engineChoice{platform: "cpu", leapfrogs: 1, waits: c.waits}
-		p.adopt(p.trySampler(movedTo(t, p, c.device), choice))
+		adopt(p, trySampler(p, movedTo(t, p, c.device), choice))
 		if !strings.Contains(said, c.says) || c.refusal == nil && !(choice.wasmStep > 0 && choice.step.seconds > 0) {
 			t.Errorf("%q and %+v, want %q", said, choice, c.says)
 		}
@@ -59,9 +60,9 @@ func TestTrySampler(t *testing.T) {
 }
 
 // movedTo returns a copy of a sampler for an XLA engine.
-func movedTo(t *testing.T, p *Sampler, eng engine.Engine) *Sampler {
+func movedTo(t *testing.T, p *prepared.Sampler, eng engine.Engine) *prepared.Sampler {
 	t.Helper()
-	q, err := p.on(eng)
+	q, err := p.On(eng)
 	if err != nil {
 		t.Fatal(err)
 	}

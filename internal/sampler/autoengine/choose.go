@@ -1,4 +1,6 @@
-package prepared
+// Package autoengine resolves --engine auto for a prepared run. An estimate rules XLA out where it can't win, and otherwise a
+// short trial times both samplers.
+package autoengine
 
 import (
 	"errors"
@@ -8,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/compiler/workload"
-	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/internal/engine/xla"
 	"github.com/drey-sampler/drey/internal/engine/xla/plugin"
 	"github.com/drey-sampler/drey/internal/execute/engines"
@@ -16,27 +17,28 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 )
 
-// ChooseEngine resolves engines.Auto. It tells Config.Notice what it has measured, why a GPU stays unused, and whether the
+// Choose resolves engines.Auto. It tells Config.Notice what it has measured, why a GPU stays unused, and whether the
 // engine is slow on this machine.
-func (p *Sampler) ChooseEngine() error {
-	v, err := p.choose()
-	p.xlaPlan = nil // it keeps the measurements alive
+func Choose(p *prepared.Sampler) error {
+	v, err := choose(p)
+	p.XLAPlan = nil // it keeps the measurements alive
 	if err != nil {
 		return err
 	}
-	p.adopt(v)
+	adopt(p, v)
 	if slow := engines.Slow(p.Engines.Main.Name()); slow != "" {
-		p.notify(slow)
+		notify(p, slow)
 	}
 	return nil
 }
 
 // engineVerdict is the outcome of the choice between wasm and XLA.
 type engineVerdict struct {
-	onXLA *Sampler // nil if the run keeps its engine
+	onXLA *prepared.Sampler // nil if the run keeps its engine
 	why   string
 	// obvious says that nothing was measured. A notice on every such run would be noise, unless a GPU stays idle.
 	obvious bool
@@ -46,26 +48,26 @@ type engineVerdict struct {
 func obviously(why string) engineVerdict { return engineVerdict{why: why, obvious: true} }
 
 // adopt applies a verdict, and reports it.
-func (p *Sampler) adopt(v engineVerdict) {
+func adopt(p *prepared.Sampler, v engineVerdict) {
 	before := p.Record()
 	if v.onXLA != nil {
 		*p = *v.onXLA
-		p.xlaPlan = nil
+		p.XLAPlan = nil
 	}
 	var reasons []string
 	if !v.obvious {
 		reasons = append(reasons, v.why)
 	}
-	p.UnusedGPU = p.whyNoGPU(v)
+	p.UnusedGPU = whyNoGPU(p, v)
 	askedForCPU := p.Config.Engine != engines.Auto && p.Config.Engine != engines.XLA
 	if p.UnusedGPU != "" && !askedForCPU {
 		reasons = append(slices.DeleteFunc(reasons, func(why string) bool { return why == p.UnusedGPU }), "the GPU is unused: "+p.UnusedGPU)
 	}
 	if len(reasons) > 0 {
-		p.notify(EngineLabel + p.Engines.Main.Name() + ": " + strings.Join(reasons, "; "))
+		notify(p, Label+p.Engines.Main.Name()+": "+strings.Join(reasons, "; "))
 	}
 	if after := p.Record(); after != nil && after.Summary != before.Summary {
-		p.notify(PlanLabel + after.Summary)
+		notify(p, prepared.PlanLabel+after.Summary)
 	}
 }
 
@@ -73,7 +75,7 @@ func (p *Sampler) adopt(v engineVerdict) {
 var hasGPU = func() bool { return plugin.Present("cuda") }
 
 // whyNoGPU returns plan.Plan.UnusedGPU, once the verdict has been applied.
-func (p *Sampler) whyNoGPU(v engineVerdict) string {
+func whyNoGPU(p *prepared.Sampler, v engineVerdict) string {
 	if engines.Of(p.Engines.Main).Device || !hasGPU() {
 		return ""
 	}
@@ -90,7 +92,7 @@ func (p *Sampler) whyNoGPU(v engineVerdict) string {
 	} else if err != nil {
 		return err.Error()
 	}
-	if best, _ := accelerator(); engines.Named(xla.Prefix + best).CPU {
+	if best, _ := engines.BestPlatform(); engines.Named(xla.Prefix + best).CPU {
 		return plugin.Variable + " names a plugin for CPUs"
 	}
 	return v.why
@@ -99,8 +101,8 @@ func (p *Sampler) whyNoGPU(v engineVerdict) string {
 // choose moves a run with engines.Auto to XLA if a plugin is installed and a short benchmark finds it faster than wasm. It
 // measures nothing without a plugin, or if wasm would finish before XLA has compiled. A run whose data exceed wasm's
 // memory goes to XLA. p itself stays as it is.
-func (p *Sampler) choose() (engineVerdict, error) {
-	platform, ok := accelerator()
+func choose(p *prepared.Sampler) (engineVerdict, error) {
+	platform, ok := engines.BestPlatform()
 	onCPU := engines.Named(xla.Prefix + platform).CPU
 	switch {
 	case p.Config.Engine != engines.Auto || !ok:
@@ -109,27 +111,27 @@ func (p *Sampler) choose() (engineVerdict, error) {
 		return obviously("the transport map has sequential solves, which suit a CPU"), nil
 	case onCPU && p.UsesMap:
 		return obviously("on a CPU, XLA compiles a map for longer than wasm samples with it"), nil
-	case onCPU && p.divided:
+	case onCPU && p.Divided:
 		return obviously("wasm divides the subjects among the cores"), nil
 	}
 	if p.Form == plan.SharedRows && !p.Facts.OutOfCore { // XLA's plan would have the rows in the chains
-		if c := p.estimate(platform, workload.Estimate{Seconds: p.Facts.GradientSeconds}); c.hopeless() {
+		if c := estimate(p, platform, workload.Estimate{Seconds: p.Facts.GradientSeconds}); c.hopeless() {
 			return obviously(c.whyUntimed()), nil
 		}
-	} else if c := p.estimate(platform, p.Facts.Loops.Estimate(p.Run.LogDensity)); c.hopeless() {
-		return obviously(p.whyHopeless(c)), nil
+	} else if c := estimate(p, platform, p.Facts.Loops.Estimate(p.Run.LogDensity)); c.hopeless() {
+		return obviously(whyHopeless(p, c)), nil
 	}
-	q, err := p.forXLA()
+	q, err := forXLA(p)
 	if err != nil {
 		return unusable(xla.Prefix+platform, err), nil
 	}
-	if onCPU && q.arranged && q.Form == plan.InChains && q.Config.Chains <= fewChains {
+	if onCPU && q.Arranged && q.Form == plan.InChains && q.Config.Chains <= fewChains {
 		return obviously("XLA needs many chains to fill a CPU's vectors"), nil
 	}
 	gradient := q.Facts.Loops.Estimate(q.Run.LogDensity)
-	c := q.estimate(platform, gradient)
+	c := estimate(q, platform, gradient)
 	if c.hopeless() {
-		return obviously(q.whyHopeless(c)), nil
+		return obviously(whyHopeless(q, c)), nil
 	}
 	if onCPU {
 		c.minRatio = max(c.minRatio, gradient.Algebra/gradient.Seconds)
@@ -146,7 +148,7 @@ func (p *Sampler) choose() (engineVerdict, error) {
 		if failure != nil {
 			return engineVerdict{}, failure
 		}
-		moved, failure := q.on(eng)
+		moved, failure := q.On(eng)
 		return engineVerdict{onXLA: moved, why: err.Error()}, failure
 	}
 	if onCPU && q.Config.Chains <= fewChains && workload.IsFineGrained(q.Run.LogDensity.Body) {
@@ -156,11 +158,11 @@ func (p *Sampler) choose() (engineVerdict, error) {
 		why := fmt.Sprintf("with %s of data, benchmarking XLA would need many times that memory; --engine xla forces XLA", phrase.Bytes(data))
 		return engineVerdict{why: why}, nil
 	}
-	return p.compare(q, c), nil
+	return compare(p, q, c), nil
 }
 
 // estimate returns the cost model of a run, given the work of a gradient.
-func (p *Sampler) estimate(platform string, gradient workload.Estimate) *engineChoice {
+func estimate(p *prepared.Sampler, platform string, gradient workload.Estimate) *engineChoice {
 	threads := float64(min(p.Config.Threads(), p.Config.Chains))
 	warmup, sampling := p.Config.ExpectedTransitions()
 	each := float64(p.Bundle.Manifest.Dimension) / threads
@@ -184,7 +186,7 @@ func (p *Sampler) estimate(platform string, gradient workload.Estimate) *engineC
 }
 
 // whyHopeless says why XLA can't win by an estimate from the chains' own program.
-func (p *Sampler) whyHopeless(c *engineChoice) string {
+func whyHopeless(p *prepared.Sampler, c *engineChoice) string {
 	if p.Config.UsesPasses() {
 		return fmt.Sprintf("the rows are summed in passes, for which drey does not time a device; --engine %s%s uses it", xla.Prefix, c.platform)
 	}
@@ -193,27 +195,27 @@ func (p *Sampler) whyHopeless(c *engineChoice) string {
 
 // compare benchmarks the sampler q on XLA against p on wasm, unless that is hopeless. On a CPU, where XLA rarely wins, the
 // gradient alone is tried first, which compiles much sooner than the sampler.
-func (p *Sampler) compare(q *Sampler, c *engineChoice) engineVerdict {
+func compare(p *prepared.Sampler, q *prepared.Sampler, c *engineChoice) engineVerdict {
 	if c.hopeless() {
 		return engineVerdict{why: c.whyWasm()}
 	}
 	eng, err := xla.Open(c.platform, engines.XLAConfig(p.Config.GPUMemory))
 	if err == nil && c.traits().CPU {
-		if err = q.measure(eng, c); err == nil && !c.xlaFaster(c.pack.seconds) {
+		if err = measure(q, eng, c); err == nil && !c.xlaFaster(c.pack.seconds) {
 			return engineVerdict{why: c.whyWasm()}
 		}
 	}
 	if err == nil {
-		q, err = q.on(eng)
+		q, err = q.On(eng)
 	}
 	if err != nil {
 		return unusable(xla.Prefix+c.platform, err)
 	}
-	return p.trySampler(q, c)
+	return trySampler(p, q, c)
 }
 
-// EngineLabel begins the notice that says which engine was chosen, and why.
-const EngineLabel = "engine auto: "
+// Label begins the notice that says which engine was chosen, and why.
+const Label = "engine auto: "
 
 // fewChains is the number of chains up to which XLA is not benchmarked on a CPU for arranged rows or fine-grained programs.
 // It needs many chains to fill its vectors there, and benchmarking it costs seconds and hundreds of MB.
@@ -223,20 +225,7 @@ const fewChains = 8
 // pack, and no larger model was faster there.
 const trialBytes = 32 << 20
 
-// maxFirstCallRatio bounds how much slower than wasm XLA's first gradient, which warms up memory and threads, may be
-// for the benchmark to continue.
-const maxFirstCallRatio = 5
-
-// measure times XLA's gradient with the pack width that an XLA run would use.
-func (p *Sampler) measure(eng engine.Engine, c *engineChoice) error {
-	width, _ := p.batchOn(eng)
-	threads := min(p.Config.Threads(), (p.Config.Chains+width-1)/width)
-	seconds, err := chain.GradientSeconds(eng, p.Run.Bundle, p.Run.Columns, width, threads, maxFirstCallRatio*float64(threads)*c.wasm)
-	c.pack = packSpeed{width, seconds}
-	return err
-}
-
-func (p *Sampler) notify(line string) {
+func notify(p *prepared.Sampler, line string) {
 	if p.Config.Notice != nil {
 		p.Config.Notice(line)
 	}

@@ -1,4 +1,4 @@
-package prepared
+package autoengine
 
 import (
 	"math"
@@ -13,6 +13,7 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/system/pythonenv"
 	"github.com/drey-sampler/drey/pkg/dist"
@@ -49,13 +50,13 @@ func TestUnusedGPU(t *testing.T) {
 		hasPlugin bool
 		engine    string
 		says      string
-		change    func(*Sampler)
+		change    func(*prepared.Sampler)
 	}{
 		{false, "auto", "run drey xla install cuda, or use a Python environment that has jax[cuda]", nil},
 		{true, "auto", "the run is too short to repay compilation; --engine xla:cuda", nil},
-		{true, "auto", "launching the kernels", func(p *Sampler) { p.Config.Draws = 1e9 }},
-		{true, "auto", "the rows are summed in passes", func(p *Sampler) { p.Config.ShareRows = plan.Yes }},
-		{true, "auto", "sequential solves", func(p *Sampler) {
+		{true, "auto", "launching the kernels", func(p *prepared.Sampler) { p.Config.Draws = 1e9 }},
+		{true, "auto", "the rows are summed in passes", func(p *prepared.Sampler) { p.Config.ShareRows = plan.Yes }},
+		{true, "auto", "sequential solves", func(p *prepared.Sampler) {
 			p.UsesMap, p.Facts.Maps[p.Attempt] = true, &plan.MapFit{LoopSteps: 1e6}
 		}},
 		{true, "wasm", "the engine wasm was given", nil},
@@ -64,14 +65,14 @@ func TestUnusedGPU(t *testing.T) {
 			withGPU(t, c.hasPlugin)
 			cfg, said := plan.DefaultConfig(), ""
 			cfg.Engine, cfg.Kernel, cfg.Chains, cfg.Notice = c.engine, "nuts", 4, func(line string) { said += line }
-			p, err := New(cfg, pairModel(t))
+			p, err := prepared.New(cfg, pairModel(t))
 			if err != nil {
 				t.Fatal(err)
 			}
 			if c.change != nil {
 				c.change(p)
 			}
-			if err := p.ChooseEngine(); err != nil {
+			if err := Choose(p); err != nil {
 				t.Fatal(err)
 			}
 			recorded := slices.ContainsFunc(p.Record().Choices, func(x store.PlanChoice) bool { return x.Topic == "gpu" && strings.Contains(x.Reason, c.says) })
@@ -104,11 +105,11 @@ func TestSlowGradientIsShared(t *testing.T) {
 	withGPU(t, true)
 	cfg := plan.DefaultConfig()
 	cfg.Kernel, cfg.Reduce, cfg.DryRun = "nuts", false, true
-	p, err := New(cfg, logisticModel(t, 3_000_000))
+	p, err := prepared.New(cfg, logisticModel(t, 3_000_000))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if q, err := p.forXLA(); err != nil || p.Form != plan.SharedRows || q.Form != plan.InChains {
+	if q, err := forXLA(p); err != nil || p.Form != plan.SharedRows || q.Form != plan.InChains {
 		t.Errorf("the plan for wasm has %s; XLA has another: %t (%v)", p.Form, q != p, err)
 	}
 }
@@ -120,11 +121,11 @@ func TestSecondPlan(t *testing.T) {
 	cfg, said := plan.DefaultConfig(), ""
 	cfg.Kernel, cfg.Chains, cfg.Draws, cfg.Seed = "split", 2, 100_000, new(uint64(1))
 	cfg.Notice = func(line string) { said += line + "\n" }
-	p, err := New(cfg, logisticModel(t, 100_000))
+	p, err := prepared.New(cfg, logisticModel(t, 100_000))
 	if err != nil {
 		t.Fatal(err)
 	}
-	q, err := p.forXLA()
+	q, err := forXLA(p)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -132,13 +133,13 @@ func TestSecondPlan(t *testing.T) {
 	if p.Form != plan.SharedRows || q.Form != plan.InChains || q.Run.Surrogate != nil || !sameMap {
 		t.Fatalf("the plans are %q and %q", p.Record().Summary, q.Record().Summary)
 	}
-	if err := p.ChooseEngine(); err != nil || p.Form != plan.SharedRows || !strings.Contains(p.UnusedGPU, "xla:cuda cannot run this model here") {
+	if err := Choose(p); err != nil || p.Form != plan.SharedRows || !strings.Contains(p.UnusedGPU, "xla:cuda cannot run this model here") {
 		t.Errorf("with a plugin that does not load: %s, %q, %v", p.Form, p.UnusedGPU, err)
 	}
 	choice := &engineChoice{platform: "cuda", leapfrogs: 1, waits: -1} // XLA wins, whatever the times
-	p.adopt(p.trySampler(movedTo(t, q, device{}), choice))
+	adopt(p, trySampler(p, movedTo(t, q, device{}), choice))
 	timed := choice.wasmStep > 0 && choice.step.seconds > 0 && !math.IsInf(choice.wasmStep, 0)
-	if !timed || !engines.Of(p.Engines.Main).Vectorises() || p.Form != plan.InChains || !strings.HasSuffix(said, PlanLabel+p.Record().Summary+"\n") {
+	if !timed || !engines.Of(p.Engines.Main).Vectorises() || p.Form != plan.InChains || !strings.HasSuffix(said, prepared.PlanLabel+p.Record().Summary+"\n") {
 		t.Errorf("after the trial: %s on %s, %+v, %q", p.Form, p.Engines.Main.Name(), choice, said)
 	}
 }
@@ -158,11 +159,11 @@ func TestSequentialModelGetsNoTrial(t *testing.T) {
 	}
 	cfg := plan.DefaultConfig()
 	cfg.Kernel, cfg.Chains, cfg.Workers, cfg.Draws, cfg.DryRun = "nuts", 4, 1, 100_000, true
-	p, err := New(cfg, modeldata.Model{Model: m})
+	p, err := prepared.New(cfg, modeldata.Model{Model: m})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := p.ChooseEngine(); err != nil || !strings.Contains(p.UnusedGPU, "launching the kernels") {
+	if err := Choose(p); err != nil || !strings.Contains(p.UnusedGPU, "launching the kernels") {
 		t.Errorf("the reason is %q: %v", p.UnusedGPU, err)
 	}
 }
