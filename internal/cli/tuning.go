@@ -14,6 +14,7 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/tuning"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -41,11 +42,11 @@ func (c *command) printTuning(ctx context.Context, cluster *clusterFlags, r *fit
 	if err != nil {
 		return err
 	}
-	tuning, err := p.Tuning(last.Packs, last.Decision)
+	tuned, err := tuning.Of(p, last.Packs, last.Decision)
 	if err != nil {
 		return err
 	}
-	return json.NewEncoder(c.Out).Encode(tuning)
+	return json.NewEncoder(c.Out).Encode(tuned)
 }
 
 // samplerOf returns the sampler that wrote a run's checkpoints.

@@ -25,7 +25,7 @@ func (b *builder) withBlackBox() (*model.Reduced, error) {
 		return nil, &plan.InputError{Err: blackbox.ErrNotOffered}
 	case !takesBlackBox(c.Traits()):
 		return nil, &plan.InputError{Err: message.Errorf("--kernel %s cannot sample a black-box function: use %s", c.Kernel, strings.Join(settings.KernelsWhere(takesBlackBox), " or "))}
-	case b.usesGibbs() || len(c.Transport.Text) > 0:
+	case b.UsesGibbs() || len(c.Transport.Text) > 0:
 		return nil, &plan.InputError{Err: message.New("a black-box function cannot be combined with --gibbs or --transport")}
 	}
 	bundle, err := b.Bundle.WithBlackBox(b.Model.BlackBox())

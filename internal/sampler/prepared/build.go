@@ -92,7 +92,7 @@ func (b *builder) likelihood() (*model.Reduced, error) {
 // arrangeRows sorts and splits the rows and subjects that the chains compute. Gibbs blocks are left alone, because their own
 // sufficient statistics need each sum in one piece.
 func (b *builder) arrangeRows() (run *model.Reduced, err error) {
-	if !b.given.Reduce || b.Model.Rows != nil || b.usesGibbs() {
+	if !b.given.Reduce || b.Model.Rows != nil || b.UsesGibbs() {
 		return b.base, nil
 	}
 	if err := chain.Guard(func() (err error) {
@@ -121,7 +121,7 @@ func (b *builder) chooseMap() (err error) {
 	if err != nil {
 		return err
 	}
-	if b.sampledModes = fitted.Modes(); b.sampledModes != nil && (b.Form != plan.InChains || !b.Config.Traits().FitsMap || b.usesGibbs()) {
+	if b.SampledModes = fitted.Modes(); b.SampledModes != nil && (b.Form != plan.InChains || !b.Config.Traits().FitsMap || b.UsesGibbs()) {
 		return &plan.InputError{Err: message.New("the saved map joins several modes: sample with --kernel split and --share-rows no, without --gibbs")}
 	}
 	b.fitted = fitted

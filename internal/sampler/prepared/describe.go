@@ -45,7 +45,7 @@ func (p *Sampler) Describe() (store.Run, []store.Copy, error) {
 // Outline is Describe for a run that keeps no inputs.
 func (p *Sampler) Outline() (store.Run, error) {
 	schema, err := modeldata.SchemaOf(p.Config, &p.Bundle.Manifest)
-	if p.sampledModes != nil {
+	if p.SampledModes != nil {
 		schema.Stats = append(schema.Stats, modeldata.StatisticSites(chain.JumpStatistics())...)
 	}
 	for i := range schema.Sites {
@@ -74,7 +74,7 @@ func (p *Sampler) Outline() (store.Run, error) {
 		Weights:    storedWeights(p.Model.Model),
 		Normalised: p.Config.KeepsConstants() && p.Model.DropsConstants(), Plan: p.Record(), ModeSearch: p.modeSearch,
 		JumpStarts:   p.jumpStarts,
-		SampledModes: p.sampledModes,
+		SampledModes: p.SampledModes,
 		StopRule:     p.Config.RecordedRule(),
 	}, err
 }

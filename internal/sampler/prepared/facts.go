@@ -50,7 +50,7 @@ func (b *builder) deriveFacts() (err error) {
 		f.Rows = m.Rows.Len()
 	}
 	f.DataBytes, f.SufficientStatistics = int64(modeldata.BytesOf(b.base.Read)), len(b.base.Sums) > 0
-	f.F64, f.Gibbs, f.BlackBox, f.Minibatches = m.Precision() == model.F64, b.usesGibbs(), m.BlackBox() != nil, b.subsamples()
+	f.F64, f.Gibbs, f.BlackBox, f.Minibatches = m.Precision() == model.F64, b.UsesGibbs(), m.BlackBox() != nil, b.subsamples()
 	f.CustomGradient, f.Unsearchable, f.Fit = b.Bundle.Density == nil, b.unsearchable(), b.Config.Fit
 	f.XLA = engines.Of(b.Engines.Main).Vectorises() || c.Lanes
 	f.Device = engines.Of(b.Engines.Main).Device
@@ -111,23 +111,23 @@ func (p *Sampler) checkKernel() error {
 	switch {
 	case c.IsVariational() && c.Guide == svi.GuideOwn && c.Gibbs == "": // a custom guide draws discrete sites itself
 		return nil
-	case p.usesGibbs() && c.IsVariational():
+	case p.UsesGibbs() && c.IsVariational():
 		return &plan.InputError{Err: errors.New("the model has discrete sites that can't be marginalised, which only a custom guide supports: write one, or sample them with drey run")}
-	case p.usesGibbs() && len(c.Transport.Text) > 0:
+	case p.UsesGibbs() && len(c.Transport.Text) > 0:
 		return &plan.InputError{Err: message.New("--transport mixes all sites, so they cannot be split into Gibbs blocks: remove it")}
 	}
 	if err := c.Chain(0).CheckModel(p.Bundle); err != nil {
 		return &plan.InputError{Err: err}
 	}
-	if c.Traits().MovesDiscrete && !p.usesGibbs() && p.Model.Notice != nil {
+	if c.Traits().MovesDiscrete && !p.UsesGibbs() && p.Model.Notice != nil {
 		p.Model.Notice(fmt.Sprintf("no discrete site is sampled, so %s updates only continuous ones: "+
 			"--gibbs 'discrete: NAME' samples one instead of marginalising it", c.Kernel))
 	}
 	return nil
 }
 
-// usesGibbs reports whether the run composes several kernels.
-func (p *Sampler) usesGibbs() bool {
+// UsesGibbs reports whether the run composes several kernels.
+func (p *Sampler) UsesGibbs() bool {
 	return p.Config.Gibbs != "" || slices.ContainsFunc(p.Bundle.Manifest.Sites, func(s model.SiteInfo) bool { return s.Drawn })
 }
 
@@ -135,7 +135,7 @@ func (p *Sampler) usesGibbs() bool {
 func (p *Sampler) findReference() (err error) {
 	switch c := &p.Config; {
 	case !c.Traits().Has("reference") || c.Reference == plan.FromWide:
-	case p.usesGibbs():
+	case p.UsesGibbs():
 		err = errors.New("the run is a Gibbs composition")
 	case len(c.Transport.Text) > 0:
 		err = message.New("chains move in the coordinates of --transport")

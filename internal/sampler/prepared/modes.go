@@ -24,7 +24,7 @@ const (
 )
 
 // HasEvidence reports whether the run estimates the log evidence.
-func (p *Sampler) HasEvidence() bool { return p.Config.Traits().Tempers() && !p.usesGibbs() }
+func (p *Sampler) HasEvidence() bool { return p.Config.Traits().Tempers() && !p.UsesGibbs() }
 
 // findModes fits a normal proposal to each mode of the posterior, and enables mode jumps if there are several. Its search
 // and the audit each get the other's modes.

@@ -34,16 +34,17 @@ import (
 // Sampler is a run before its chains exist: its plan, and the programs that execute it.
 type Sampler struct {
 	plan.Plan
-	Model    modeldata.Model
-	Engines  engines.Set
-	Bundle   *model.Bundle
-	Run      *model.Reduced // what the chains run: Bundle, or a form that reads fewer rows
-	Starts   []chain.Start
-	Chain    chain.Config
-	Batch    int // chains per pack
-	Began    time.Time
-	Arranged bool // Run has sorted and split rows
-	Divided  bool // Run has subjects in parts
+	Model        modeldata.Model
+	Engines      engines.Set
+	Bundle       *model.Bundle
+	Run          *model.Reduced // what the chains run: Bundle, or a form that reads fewer rows
+	Starts       []chain.Start
+	Chain        chain.Config
+	Batch        int // chains per pack
+	Began        time.Time
+	Arranged     bool                // Run has sorted and split rows
+	Divided      bool                // Run has subjects in parts
+	SampledModes []store.SampledMode // between which the chains jump
 	// XLAPlan makes the sampler to try on XLA. It is nil if the engine is not left to drey, and keeps the measurements alive.
 	XLAPlan func() (*Sampler, error)
 	// Seconds are those of the stages before compilation.
@@ -51,17 +52,16 @@ type Sampler struct {
 
 	posterior func() (*density.Density, error) // see Posterior
 
-	given        plan.Config         // before defaults were resolved
-	unmapped     *model.Reduced      // Run without its transport map
-	whole        *model.Reduced      // the model before its rows and subjects were arranged
-	fitted       *transportmap.Map   // nil if the chains have none
-	modelStarts  []chain.Start       // Starts for Bundle
-	modes        []bundle.Mode       // what findModes found
-	jumpStarts   [][]float64         // see store.Run.JumpStarts
-	modeSearch   *store.ModeSearch   // what the audit found
-	sampledModes []store.SampledMode // between which the chains jump
-	restoredFrom *Portable           // nil unless the sampler is on a worker
-	threads      int                 // that a worker has given to a job; otherwise 0
+	given        plan.Config       // before defaults were resolved
+	unmapped     *model.Reduced    // Run without its transport map
+	whole        *model.Reduced    // the model before its rows and subjects were arranged
+	fitted       *transportmap.Map // nil if the chains have none
+	modelStarts  []chain.Start     // Starts for Bundle
+	modes        []bundle.Mode     // what findModes found
+	jumpStarts   [][]float64       // see store.Run.JumpStarts
+	modeSearch   *store.ModeSearch // what the audit found
+	restoredFrom *Portable         // nil unless the sampler is on a worker
+	threads      int               // that a worker has given to a job; otherwise 0
 }
 
 // builder holds the forms of the model that measurements have made, of which the final plan takes one.
@@ -259,7 +259,7 @@ func (p *Sampler) configureChains() (err error) {
 	if p.Chain.InverseMass, err = initial.ParseInverseMass(p.Config.InverseMassMatrix, &p.Bundle.Manifest, p.Chain.Metric); err == nil {
 		err = modeldata.CheckSites(p.Config, p.Bundle.Manifest.Kept())
 	}
-	if p.sampledModes != nil { // the maps are the metric
+	if p.SampledModes != nil { // the maps are the metric
 		p.Chain.InverseMass = nil
 	}
 	if err != nil {

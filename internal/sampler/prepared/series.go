@@ -133,7 +133,7 @@ func (s *Series) trace(m modeldata.Model) (*traced, error) {
 // values, so a replacement pays only if it has sufficient statistics. Fits and Gibbs compositions have programs that a
 // model.General does not cover, and statistics in f32 would be too imprecise.
 func (s *Series) generalOf(p Member, alike bool) (g *general, err error) {
-	if p.Config.IsVariational() || p.usesGibbs() || p.Model.Precision() != model.F64 || p.Run.Bundle != p.Bundle {
+	if p.Config.IsVariational() || p.UsesGibbs() || p.Model.Precision() != model.F64 || p.Run.Bundle != p.Bundle {
 		return nil, nil
 	}
 	g, known := s.general[p.Code]

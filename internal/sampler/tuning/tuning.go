@@ -1,6 +1,5 @@
-package prepared
-
-// This file turns the checkpoints of a stored run into the inputs of a new one that needs no warmup.
+// Package tuning turns the checkpoints of a stored run into the inputs of a new one that needs no warmup.
+package tuning
 
 import (
 	"cmp"
@@ -13,6 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/numeric/vec"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/transportmap"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/bundle"
@@ -38,13 +38,13 @@ type Tuning struct {
 	LastValues map[string][][]float64 `json:"last_values,omitempty"`
 }
 
-// Tuning returns the tuning of a stored run. packs has the encoded transport.Content after each pack's last block, and
+// Of returns the tuning of a stored run. packs has the encoded transport.Content after each pack's last block, and
 // decision the last one of pooled warmup if the run was made on a cluster.
-func (p *Sampler) Tuning(packs [][]byte, decision []byte) (*Tuning, error) {
+func Of(p *prepared.Sampler, packs [][]byte, decision []byte) (*Tuning, error) {
 	if len(p.Config.Transport.Text) > 0 {
 		return nil, errors.New("the chains moved in the coordinates of a guide")
 	}
-	chains, err := p.readAdapted(packs, decision)
+	chains, err := readAdapted(p, packs, decision)
 	if err != nil {
 		return nil, err
 	}
@@ -53,16 +53,16 @@ func (p *Sampler) Tuning(packs [][]byte, decision []byte) (*Tuning, error) {
 		t.StepSizes = append(t.StepSizes, c.StepSize)
 		t.Positions = append(t.Positions, c.Position)
 	}
-	if t.LastValues, err = p.lastValues(t.Positions); err != nil {
+	if t.LastValues, err = lastValues(p, t.Positions); err != nil {
 		return nil, err
 	}
 	slices.SortStableFunc(chains, func(a, b chain.Adapted) int { return cmp.Compare(a.StepSize, b.StepSize) })
 	median := chains[(len(chains)-1)/2]
 	dim := len(median.Position)
 	isDiagonal := len(median.Factor) == dim
-	canMap := !p.UsesMap && !p.usesGibbs() && (p.Form == plan.InChains || p.Form == plan.SharedRows)
+	canMap := !p.UsesMap && !p.UsesGibbs() && (p.Form == plan.InChains || p.Form == plan.SharedRows)
 	switch {
-	case p.sampledModes != nil: // the last element of a position is its mode
+	case p.SampledModes != nil: // the last element of a position is its mode
 		t.InverseMass = slices.Repeat([]float64{1}, dim-1)
 	case isDiagonal && len(median.Directions) == 0:
 		t.InverseMass = vec.Each(median.Factor, vec.Square)
@@ -80,7 +80,7 @@ func (p *Sampler) Tuning(packs [][]byte, decision []byte) (*Tuning, error) {
 }
 
 // lastValues returns Tuning.LastValues for positions in the coordinates of Run.
-func (p *Sampler) lastValues(positions [][]float64) (map[string][][]float64, error) {
+func lastValues(p *prepared.Sampler, positions [][]float64) (map[string][][]float64, error) {
 	b := p.Run.Bundle
 	isUnstored := func(s bundle.SiteInfo) bool { return s.IsLatent() && !p.Config.Keeps(s.Name) }
 	if !slices.ContainsFunc(b.Manifest.Sites, isUnstored) {
@@ -107,7 +107,7 @@ func (p *Sampler) lastValues(positions [][]float64) (map[string][][]float64, err
 }
 
 // readAdapted reads the checkpoints of all chains.
-func (p *Sampler) readAdapted(packs [][]byte, decision []byte) (chains []chain.Adapted, err error) {
+func readAdapted(p *prepared.Sampler, packs [][]byte, decision []byte) (chains []chain.Adapted, err error) {
 	reader, err := chain.NewCheckpointReader(p.Run.Bundle, p.Chain)
 	if err != nil {
 		return nil, err
