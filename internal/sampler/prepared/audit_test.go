@@ -9,6 +9,7 @@ import (
 	"github.com/drey-sampler/drey/internal/dev/testmodels"
 	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/internal/posterior/density"
+	"github.com/drey-sampler/drey/internal/sampler/explore"
 	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/dist"
@@ -38,7 +39,7 @@ func TestFailedAuditIsNotMade(t *testing.T) {
 		if err := b.decide(); err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
-		record := b.modeSearch
+		record := b.explorer.ModeSearch
 		if record == nil || record.NotMade == "" || !record.Crashed || record.Others == nil || b.Facts.Audit.Modes != plan.UnknownModes || b.StartsAtMode {
 			t.Errorf("%s: the record is %+v, and the plan has %+v", name, record, b.Facts.Audit)
 		}
@@ -71,5 +72,14 @@ func TestNamedKernelKeepsItsStarts(t *testing.T) {
 		if err != nil || len(starts) != cfg.Chains || slices.ContainsFunc(starts, func(s start) bool { return math.Abs(s.X-1.5) > 5*0.05 }) {
 			t.Errorf("%s starts at %v: %v", kernel, starts, err)
 		}
+	}
+}
+
+// TestFewLeadersStartAllChains has fewer initial values than chains.
+func TestFewLeadersStartAllChains(t *testing.T) {
+	b := &builder{Sampler: mustCompile(t, plan.DefaultConfig(), modelOf(lightMode))}
+	b.startFrom(&explore.ModeSummary{Draws: []map[string][]float64{{"x": {1}}, {"x": {2}}, {"x": {3}}}, Leaders: true})
+	if text := string(b.fromMode.init.Text); text != `[{"x":1},{"x":2},{"x":3},{"x":1}]` || !b.facts.Placement.Starts || !b.facts.Placement.Leaders {
+		t.Errorf("the chains start at %s: %+v", text, b.facts.Placement)
 	}
 }

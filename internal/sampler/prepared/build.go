@@ -112,7 +112,7 @@ func (b *builder) arrangeRows() (run *model.Reduced, err error) {
 
 // chooseMap sets the transport map, which this run has fitted or which is stored.
 func (b *builder) chooseMap() (err error) {
-	fitted := b.maps[b.Attempt]
+	fitted := b.explorer.Fitted[b.Attempt]
 	if b.Config.Stored || b.Config.HasSavedMap() {
 		fitted, err = b.storedMap()
 	} else {

@@ -8,6 +8,7 @@ import (
 	"errors"
 
 	"github.com/drey-sampler/drey/internal/execute/task"
+	"github.com/drey-sampler/drey/internal/sampler/explore"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
@@ -38,7 +39,7 @@ type findings struct {
 	Map        []byte // the one that the plan uses, encoded; nil for none
 	ModeSearch *store.ModeSearch
 	Dominant   []float64
-	Mode       *modeSummary // nil unless the plan asked for PlaceChains
+	Mode       *explore.ModeSummary // nil unless the plan asked for PlaceChains
 }
 
 // delegate has a worker make the measurements, from the search for modes until the plan asks for one of another kind. If
@@ -48,7 +49,7 @@ func (b *builder) delegate() error {
 	b.facts.Audit = nil
 	clear(b.facts.Maps[:])
 	args := b.portable()
-	if b.structure == nil { // that worker has analysed it too
+	if b.explorer.Structure == nil { // that worker has analysed it too
 		b.facts.Structure = nil
 	}
 	if args == nil || b.HasEvidence() { // findModes needs the audit here
@@ -63,7 +64,7 @@ func (b *builder) delegate() error {
 		stage = plan.FitMap // with the search, since a job's result must not depend on a clock
 	}
 	defer b.timeStage(stage)()
-	if spec.Rows == nil && b.assumingOneOptimum() != nil {
+	if spec.Rows == nil && b.explorer.MaySpeculate() {
 		spec.Companion = task.BlockMap
 	}
 	var found findings
@@ -82,8 +83,8 @@ func (b *builder) adopt(found *findings) (err error) {
 	b.facts.Structure = found.Facts.Structure
 	b.facts.Audit = found.Facts.Audit
 	b.facts.Maps = found.Facts.Maps
-	b.modeSearch = found.ModeSearch
-	b.dominant = found.Dominant
+	b.explorer.ModeSearch = found.ModeSearch
+	b.explorer.Dominant = found.Dominant
 	if b.Plan, err = plan.Decide(b.given, b.facts); err != nil {
 		return err
 	}
@@ -94,7 +95,7 @@ func (b *builder) adopt(found *findings) (err error) {
 		b.startFrom(found.Mode)
 	}
 	if b.UsesMap && b.TriesMap {
-		b.maps[b.Attempt], err = transportmap.Decode(found.Map)
+		b.explorer.Fitted[b.Attempt], err = transportmap.Decode(found.Map)
 	}
 	return err
 }
@@ -110,19 +111,18 @@ func Measure(ctx context.Context, call task.Call) (_ any, err error) {
 	if err != nil {
 		return nil, err
 	}
-	defer func() { err = errors.Join(err, b.close()) }()
+	defer func() { err = errors.Join(err, b.explorer.Close()) }()
 	if call.Kind == task.Expand {
 		return b.expandForJob()
 	}
-	b.maps = map[plan.Attempt]*transportmap.Map{}
-	if err := b.unlessFailed(b.analyseStructure); err != nil {
+	if err := b.explorer.UnlessFailed(b.explorer.AnalyseStructure); err != nil {
 		return nil, err
 	}
 	if call.Kind == task.BlockMap {
-		return b.fitForCompanion()
+		return b.explorer.FitForCompanion()
 	}
 	if call.Companion != nil {
-		b.speculation = awaitCompanion(ctx, call)
+		b.explorer.AwaitCompanion(ctx, call)
 	}
 	return b.find()
 }
@@ -142,15 +142,15 @@ func (b *builder) find() (_ *findings, err error) {
 	}
 	found := &findings{}
 	if b.Next == plan.PlaceChains {
-		found.Mode = b.summariseMode()
+		found.Mode = b.explorer.SummariseMode()
 	}
 	if b.UsesMap && b.TriesMap {
-		if found.Map, err = b.maps[b.Attempt].Encode(); err != nil {
+		if found.Map, err = b.explorer.Fitted[b.Attempt].Encode(); err != nil {
 			return nil, err
 		}
 	}
 	found.Facts = b.facts
-	found.ModeSearch = b.modeSearch
-	found.Dominant = b.dominant
+	found.ModeSearch = b.explorer.ModeSearch
+	found.Dominant = b.explorer.Dominant
 	return found, nil
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/drey-sampler/drey/internal/dev/testmodels"
 	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/internal/execute/task"
+	"github.com/drey-sampler/drey/internal/sampler/explore"
 	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/dist"
@@ -97,11 +98,12 @@ func TestThreadsFitBesideTheAudit(t *testing.T) {
 		cfg := plan.DefaultConfig()
 		cfg.Seed, cfg.Kernel, cfg.Workers = new(testseed.Shift(1)), "split", 1
 		want := mustPlan(t, cfg, m)
-		cfg.Workers = minSpeculativeThreads
+		cfg.Workers = explore.MinSpeculativeThreads
 		got := mustPlan(t, cfg, m)
 		fresh := got.reopen()
 		clear(fresh.facts.Maps[:])
-		if fresh.assumingOneOptimum() == nil || (got.modeSearch.Optima > 1) != hasLightMode {
+		fresh.openExplorer()
+		if !fresh.explorer.MaySpeculate() || (got.modeSearch.Optima > 1) != hasLightMode {
 			t.Fatalf("the test needs a block map first, and has %d optima: %s", got.modeSearch.Optima, got.Record().Summary)
 		}
 		if outcome(got) != outcome(want) {

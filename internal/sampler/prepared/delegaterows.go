@@ -27,7 +27,7 @@ func (b *builder) delegateExpansion() error {
 	if _, _, err := b.subsample(); args == nil || err != nil || b.Config.Expansion.Text != nil {
 		return b.measure()
 	}
-	args.Dominant = b.dominant
+	args.Dominant = b.explorer.Dominant
 	var result expansionResult
 	spec := task.Spec{Kind: task.Expand, Args: args, Rows: b.Model.Rows.Source(), RowCount: b.facts.Rows}
 	err := b.jobs.Run(b.given.Context, spec, &result)
@@ -48,7 +48,7 @@ func (b *builder) expandForJob() (_ *expansionResult, err error) {
 	if b.Plan, err = plan.Decide(b.given, b.facts); err != nil {
 		return nil, err
 	}
-	result := &expansionResult{Err: b.unlessFailed(b.expandRows)}
+	result := &expansionResult{Err: b.explorer.UnlessFailed(b.expandRows)}
 	if err := context.Cause(b.given.Context); err != nil {
 		return nil, err
 	}

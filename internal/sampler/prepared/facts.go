@@ -58,6 +58,7 @@ func (b *builder) deriveFacts() (err error) {
 	if c.AutoChains {
 		f.Starts = initial.Listed(c.Init)
 	}
+	b.openExplorer()
 	f.BlockSums, err = b.hasBlockSums()
 	return err
 }

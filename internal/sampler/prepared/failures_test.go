@@ -10,7 +10,6 @@ import (
 	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/transportmap"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
@@ -44,7 +43,7 @@ func TestFailedPassIsNoFinding(t *testing.T) {
 			m.Rows = modeldata.RowsOf(orPanic(shards.Cache(origin, ""))) // without a file, so that every read goes to the origin
 			cfg := plan.DefaultConfig()
 			cfg.Engine, cfg.Kernel, cfg.Seed = "wasm", kernel, new(uint64)
-			b := &builder{Sampler: orPanic(compile(cfg, m)), maps: map[plan.Attempt]*transportmap.Map{}}
+			b := &builder{Sampler: orPanic(compile(cfg, m))}
 			err := b.deriveFacts()
 			for err == nil {
 				if b.Plan = orPanic(plan.Decide(b.given, b.facts)); b.Next == step || b.Next == plan.Nothing {
@@ -60,7 +59,7 @@ func TestFailedPassIsNoFinding(t *testing.T) {
 			if err := b.measure(); !errors.Is(err, shards.ErrOtherRows) {
 				t.Errorf("measurement %v of %s ends with %v", step, kernel, err)
 			}
-			if err := b.close(); err != nil {
+			if err := b.explorer.Close(); err != nil {
 				t.Error(err)
 			}
 		}
@@ -72,14 +71,14 @@ func TestLackOfMemoryIsNoRefusal(t *testing.T) {
 	cfg := plan.DefaultConfig()
 	cfg.Engine, cfg.Kernel, cfg.Seed = "wasm", "split", new(uint64)
 	m := orPanic(model.NewIn(model.F64, "m", crossedModel, crossedData(270_000, 3)))
-	b := &builder{Sampler: orPanic(compile(cfg, modeldata.Model{Model: m})), maps: map[plan.Attempt]*transportmap.Map{}}
+	b := &builder{Sampler: orPanic(compile(cfg, modeldata.Model{Model: m}))}
 	if err := b.deriveFacts(); err != nil {
 		t.Fatal(err)
 	}
 	d := orPanic(b.Posterior())
 	d.Rows = nil
 	d.Tall.Pass = func([][]float64) ([]float64, [][]float64, error) { return nil, nil, syscall.ENOMEM }
-	if err := errors.Join(b.decide(), b.close()); !errors.Is(err, syscall.ENOMEM) {
+	if err := errors.Join(b.decide(), b.explorer.Close()); !errors.Is(err, syscall.ENOMEM) {
 		t.Errorf("the plan ends with %v", err)
 	}
 }

@@ -59,10 +59,10 @@ func (b *builder) auditedModes() ([][]float64, error) {
 			return nil, errors.New("the model has changed since: it has another number of parameters; sample it with run, or restore the old one")
 		}
 		return b.given.JumpStarts, nil
-	case b.audit == nil:
+	case b.explorer.Audit == nil:
 		return nil, nil
 	}
-	return b.audit.Positions()
+	return b.explorer.Audit.Positions()
 }
 
 // considerProposals gives the audit the modes of findModes as candidates.
@@ -71,7 +71,7 @@ func (b *builder) considerProposals() {
 	for _, m := range b.modes {
 		candidates = append(candidates, audit.Candidate{Position: m.Position})
 	}
-	b.consider(candidates)
+	b.explorer.Consider(candidates)
 }
 
 // searchesLater reports whether the chains cannot use modes, so that the search is deferred to Modes.

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/explore"
 	"github.com/drey-sampler/drey/internal/sampler/initial"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/warmstart"
@@ -17,54 +18,14 @@ type modeStart struct {
 	starts            []chain.Start // nil if the model takes no initial values
 }
 
-// modeSummary describes the dominant mode. A field is nil if it is unknown or not wanted.
-type modeSummary struct {
-	Variances []float64              // on unconstrained space
-	Draws     []map[string][]float64 // initial values, by site
-	Leaders   bool                   // those are the ends of a pilot, and not draws from the mode
-}
-
 // placeChains sets fromMode. If that fails, the chains start as they would without an audit.
 func (b *builder) placeChains() error {
-	b.startFrom(b.summariseMode())
+	b.startFrom(b.explorer.SummariseMode())
 	return nil
 }
 
-// summariseMode is the part of placeChains that needs the audit.
-func (b *builder) summariseMode() *modeSummary {
-	mode := &modeSummary{}
-	if b.audit == nil {
-		return mode
-	}
-	b.recordAudit(func() error {
-		if err := b.audit.Complete(); err != nil {
-			return err
-		}
-		if b.TriesMap {
-			variances, err := b.audit.Variances()
-			if err != nil {
-				return err
-			}
-			mode.Variances = variances
-		}
-		if b.given.HasStart() {
-			return nil
-		}
-		draws, err := b.audit.InitialValues(min(b.Config.Chains, plan.MaxAutoChains))
-		if err == nil && draws == nil && b.MayStartAtLeaders() {
-			draws, err = b.audit.ValuesAt(b.leaders)
-			mode.Leaders = true
-		}
-		if err == nil {
-			mode.Draws = draws
-		}
-		return err
-	})
-	return mode
-}
-
 // startFrom is the part of placeChains that traces the model.
-func (b *builder) startFrom(mode *modeSummary) {
+func (b *builder) startFrom(mode *explore.ModeSummary) {
 	b.fromMode.inverseMass = b.inverseMass(mode.Variances)
 	if len(mode.Draws) > 0 {
 		b.fromMode.init, b.fromMode.starts = b.startAt(mode.Draws)

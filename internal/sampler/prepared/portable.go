@@ -37,7 +37,7 @@ type Portable struct {
 	WithoutJacobians *model.Bundle
 
 	// For streamed rows:
-	Dominant  []float64 // as in builder
+	Dominant  []float64 // as in explore.Explorer
 	Expansion []byte    // that of a finished sampler, as JSON; nil for none
 }
 
@@ -121,9 +121,8 @@ func (x *Portable) restore(ctx context.Context, call task.Call) (*builder, error
 	cfg := x.Config
 	cfg.Context = ctx
 	b := &builder{
-		Sampler:  &Sampler{Plan: plan.Plan{Config: cfg, Facts: x.Facts}, Model: m, Bundle: x.Bundle, given: cfg, restoredFrom: x},
-		facts:    x.Facts,
-		dominant: x.Dominant,
+		Sampler: &Sampler{Plan: plan.Plan{Config: cfg, Facts: x.Facts}, Model: m, Bundle: x.Bundle, given: cfg, restoredFrom: x},
+		facts:   x.Facts,
 	}
 	b.Engines = engines.SetOf(engines.Host())
 	b.rows = func() (shards.Table, error) { return call.Rows, nil }
@@ -145,6 +144,8 @@ func (x *Portable) restore(ctx context.Context, call task.Call) (*builder, error
 	} else {
 		b.offerPosterior()
 	}
+	b.openExplorer()
+	b.explorer.Dominant = x.Dominant
 	return b, nil
 }
 

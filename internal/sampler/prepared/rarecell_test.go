@@ -32,7 +32,7 @@ func auditRareCell(t *testing.T, gap float64) *builder {
 	cfg := plan.DefaultConfig()
 	cfg.Engine, cfg.Seed = "wasm", new(uint64)
 	b := &builder{Sampler: orPanic(compile(cfg, modeldata.Model{Model: m}))}
-	t.Cleanup(func() { _ = b.close() })
+	t.Cleanup(func() { _ = b.explorer.Close() })
 	if err := b.deriveFacts(); err != nil {
 		t.Fatal(err)
 	}
@@ -42,7 +42,7 @@ func auditRareCell(t *testing.T, gap float64) *builder {
 			t.Fatal(err)
 		}
 	}
-	if b.levels == nil {
+	if !b.TriesMap || b.facts.Audit.NoPassMode != nil {
 		t.Fatal("passes have found no first mode")
 	}
 	return b
@@ -51,14 +51,14 @@ func auditRareCell(t *testing.T, gap float64) *builder {
 // TestScreenOfManyLevelsRaisesNoAlarm has a correction that gives several levels a false mode, far from their rows.
 func TestScreenOfManyLevelsRaisesNoAlarm(t *testing.T) {
 	b := auditRareCell(t, 0)
-	if modes := b.modeSearch; !b.audit.OnlyScreened() || !b.facts.Audit.FoundByPasses || len(modes.Others) > 0 || !modes.Coarse || modes.NotMade != "" {
-		t.Errorf("after %d gradients, got %+v", b.audit.Gradients(), modes)
+	if modes := b.explorer.ModeSearch; !b.explorer.Audit.OnlyScreened() || !b.facts.Audit.FoundByPasses || len(modes.Others) > 0 || !modes.Coarse || modes.NotMade != "" {
+		t.Errorf("after %d gradients, got %+v", b.explorer.Audit.Gradients(), modes)
 	}
 }
 
 func TestRareCellBesideManyLevels(t *testing.T) {
 	b := auditRareCell(t, 14)
-	modes := b.modeSearch
+	modes := b.explorer.ModeSearch
 	if b.facts.Audit.Modes != plan.SeveralModes || len(modes.Others) != 1 {
 		t.Fatalf("got %+v", modes)
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/explore"
 	"github.com/drey-sampler/drey/internal/sampler/initial"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/store"
@@ -28,7 +29,7 @@ func (p *Sampler) DependsOnSeed() bool {
 
 // ChangesPlan reports whether the result of a search for modes may move the chains' starts.
 func (p *Sampler) ChangesPlan(search *store.ModeSearch) bool {
-	return search != nil && p.PlacesChains(modesOf(search))
+	return search != nil && p.PlacesChains(explore.ModesOf(search))
 }
 
 // StartOf returns the initial point for another configuration with the same CacheKey, given its Init. The

@@ -1,7 +1,6 @@
-// Package prepared executes plans. [New] traces a model, checks the data and the settings against it, derives the facts
-// that package plan decides from, makes the measurements that it asks for, and builds the programs of the final plan. A
-// [Sampler] then selects the engine by a short benchmark (engine.go), and divides the chains into packs and their draws
-// into blocks, for this machine (manifest.go) or a cluster (submit.go).
+// Package prepared executes plans. [New] traces a model, checks the settings against it, derives the facts that package plan
+// decides from, has the measurements made that it asks for, and builds the programs of the final plan. Package explore
+// measures the posterior. The resulting [Sampler] goes to package autoengine, and then to dispatch.
 package prepared
 
 import (
@@ -9,7 +8,6 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -17,16 +15,14 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/format/shards"
-	"github.com/drey-sampler/drey/internal/posterior/audit"
 	"github.com/drey-sampler/drey/internal/posterior/density"
-	"github.com/drey-sampler/drey/internal/posterior/structure"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/explore"
 	"github.com/drey-sampler/drey/internal/sampler/initial"
 	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/transportmap"
-	"github.com/drey-sampler/drey/internal/transportmap/multilevel"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/model"
 )
@@ -70,27 +66,18 @@ type builder struct {
 	facts plan.Facts
 	base  *model.Reduced // that the facts describe
 
-	dominant []float64 // the heaviest known mode on unconstrained space, or nil
+	explorer *explore.Explorer // makes the measurements of the posterior, once base is set
 
 	// wholeBatches keeps subjects undivided, for XLA, which would run their parts one after the other.
 	wholeBatches bool
 	inChains     func() (*model.Reduced, error) // base with its rows arranged, made on first use
 	rows         func() (shards.Table, error)   // out-of-core rows, read on first use; nil if they fit in memory
-	structure    *structure.Structure
-	cut          *structure.Cut
-	audit        *audit.Audit     // nil if it was not made
-	noAudit      error            // why it was not
-	levels       *multilevel.Mode // nil unless passes have found one
-	noLevels     error            // why they have not
-	maps         map[plan.Attempt]*transportmap.Map
-	leaders      [][]float64 // those of the latest refused pilot; see transportmap.Refusal
 	fromMode     modeStart
 	separated    *model.Reduced
 	expanded     *model.Reduced
 
-	jobs        task.Runner  // nil if this process makes all measurements
-	speculation *speculation // nil unless one is under way
-	unplanned   bool         // see Unplanned
+	jobs      task.Runner // nil if this process makes all measurements
+	unplanned bool        // see Unplanned
 }
 
 // New traces the model, checks data and configuration against it, and executes its plan.
@@ -106,13 +93,14 @@ func NewWith(jobs task.Runner, cfg plan.Config, m modeldata.Model) (_ *Sampler, 
 	if err != nil {
 		return nil, err
 	}
-	b := &builder{Sampler: p, maps: map[plan.Attempt]*transportmap.Map{}, jobs: jobs}
-	defer func() { err = cmp.Or(err, b.close()) }()
+	b := &builder{Sampler: p, jobs: jobs}
+	defer func() { err = cmp.Or(err, b.explorer.Close()) }()
 	if err := b.execute(); err != nil {
 		return nil, err
 	}
 	m.ReleaseGarbage()
 	b.finishSeconds(traced)
+	p.modeSearch = b.explorer.ModeSearch
 	p.announce()
 	return p, nil
 }
@@ -126,15 +114,6 @@ func (b *builder) execute() error {
 		}
 	}
 	return nil
-}
-
-// close frees what the measurements have opened.
-func (b *builder) close() error {
-	b.endSpeculation()
-	err := errors.Join(b.audit.Close(), b.levels.Close())
-	b.audit = nil
-	b.levels = nil
-	return err
 }
 
 // PlanLabel begins the notice that summarises the plan.
@@ -218,14 +197,14 @@ func (b *builder) decide() (err error) {
 func (b *builder) measure() error {
 	defer b.timeStage(b.Next)()
 	measurements := map[plan.Measurement]func() error{
-		plan.AnalyseStructure: b.analyseStructure,
-		plan.SearchModes:      b.searchModes,
-		plan.FitMap:           b.fitMap,
+		plan.AnalyseStructure: b.explorer.AnalyseStructure,
+		plan.SearchModes:      b.explorer.SearchModes,
+		plan.FitMap:           b.explorer.FitMap,
 		plan.PlaceChains:      b.placeChains,
 		plan.SeparateRows:     b.separateRows,
 		plan.ExpandRows:       b.expandRows,
 	}
-	err := b.unlessFailed(func() error { return chain.Guard(measurements[b.Next]) })
+	err := b.explorer.UnlessFailed(func() error { return chain.Guard(measurements[b.Next]) })
 	if cause := context.Cause(b.given.Context); cause != nil && b.spoiltByInterrupt() {
 		return fmt.Errorf("interrupted: %w", cause)
 	}
@@ -239,14 +218,9 @@ func (b *builder) spoiltByInterrupt() bool {
 	case plan.AnalyseStructure, plan.SeparateRows:
 		return false
 	case plan.SearchModes:
-		return b.auditChoosesSampler()
+		return b.explorer.AuditChoosesSampler()
 	}
 	return true
-}
-
-// auditChoosesSampler reports whether the findings of the search for modes can change the draws.
-func (b *builder) auditChoosesSampler() bool {
-	return b.given.Kernel == plan.KernelAuto || b.TriesMap || b.AvoidsLightOptima()
 }
 
 // configureChains sets Chain and Batch.

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/compiler/reduce"
+	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/modeldata"
@@ -60,12 +61,12 @@ func (b *builder) expandRows() error {
 		if sub.Plate, sub.Size, err = b.subsample(); err != nil {
 			return &plan.InputError{Err: message.Errorf("--kernel %s: %w", c.Kernel, err)}
 		}
-		b.expanded, x.Failure = surrogate.Subsampled(c.Context, b.Engines.Main, b.base, rows, c.Threads(), known, b.dominant, sub, warn)
+		b.expanded, x.Failure = surrogate.Subsampled(c.Context, b.Engines.Main, b.base, rows, c.Threads(), known, b.explorer.Dominant, sub, warn)
 		x.Subsample, x.Blocks = fmt.Sprintf("%s=%d", sub.Plate, sub.Size), sub.Blocks
 	} else if rows != nil {
-		b.expanded, x.Failure = surrogate.Of(c.Context, b.Engines.Main, b.base, rows, c.Threads(), known, b.dominant, warn)
+		b.expanded, x.Failure = surrogate.Of(c.Context, b.Engines.Main, b.base, rows, c.Threads(), known, b.explorer.Dominant, warn)
 	} else {
-		b.expanded, x.Failure = surrogate.Of(c.Context, b.Engines.Main, b.forShards(), nil, c.Threads(), known, b.dominant, warn)
+		b.expanded, x.Failure = surrogate.Of(c.Context, b.Engines.Main, b.forShards(), nil, c.Threads(), known, b.explorer.Dominant, warn)
 	}
 	switch {
 	case x.Failure == nil:
@@ -193,4 +194,16 @@ func (p *Sampler) keepExpansion(inputs []store.Input, copies []store.Copy) ([]st
 	}
 	inputs, copies = modeldata.Keep(inputs, copies, "expansion", store.ExpansionFile, plan.Document{Text: text})
 	return inputs, copies, nil
+}
+
+// separatedRows returns explore.Target.Separated.
+func (b *builder) separatedRows() (*model.Reduced, shards.Table, error) {
+	table, err := b.rows()
+	if err == nil && b.separated == nil {
+		err = b.separateRows()
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	return b.separated, table, b.facts.Separation.Obstacle
 }

@@ -7,9 +7,9 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/posterior/density"
+	"github.com/drey-sampler/drey/internal/sampler/explore"
 	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/transportmap"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -51,12 +51,12 @@ func crossedData(rows, levels int) model.Data {
 // planTall plans a run of tall data, whose passes the test may change first.
 func planTall(t *testing.T, cfg plan.Config, m *model.Model, change func(*density.Density)) *builder {
 	cfg.Engine, cfg.Kernel, cfg.Seed = "wasm", "split", new(uint64)
-	b := &builder{Sampler: orPanic(compile(cfg, modeldata.Model{Model: m})), maps: map[plan.Attempt]*transportmap.Map{}}
+	b := &builder{Sampler: orPanic(compile(cfg, modeldata.Model{Model: m}))}
 	if err := b.deriveFacts(); err != nil {
 		t.Fatal(err)
 	}
 	change(orPanic(b.Posterior()))
-	if err := errors.Join(b.decide(), b.close()); err != nil {
+	if err := errors.Join(b.decide(), b.explorer.Close()); err != nil {
 		t.Fatal(err)
 	}
 	return b
@@ -78,8 +78,8 @@ func TestMapOfTallDataTakesFewPasses(t *testing.T) {
 			}
 		})
 		fit := b.facts.Maps[plan.FirstRegression]
-		if !b.UsesMap || fit.Reason != nil || fit.Steps > 5 || passes > 150 || b.modeSearch.Optima != 1 || len(b.modeSearch.Others) > 0 {
-			t.Errorf("thin %v: after %d passes, the map is %+v and the audit %+v", thin, passes, fit, b.modeSearch)
+		if !b.UsesMap || fit.Reason != nil || fit.Steps > 5 || passes > 150 || b.explorer.ModeSearch.Optima != 1 || len(b.explorer.ModeSearch.Others) > 0 {
+			t.Errorf("thin %v: after %d passes, the map is %+v and the audit %+v", thin, passes, fit, b.explorer.ModeSearch)
 		}
 	}
 }
@@ -89,11 +89,11 @@ func TestManyLevelsGetMultilevelMap(t *testing.T) {
 	m := orPanic(model.NewIn(model.F64, "m", crossedModel, crossedData(70_000, 900)))
 	cfg := plan.DefaultConfig()
 	cfg.Chains = 8
-	cfg.Workers = minSpeculativeThreads
+	cfg.Workers = explore.MinSpeculativeThreads
 	b := planTall(t, cfg, m, func(*density.Density) {})
 	fit := b.facts.Maps[plan.Multilevel]
-	if fit == nil || !b.UsesMap || b.Attempt != plan.Multilevel || fit.Steps > 5 || len(b.modeSearch.Others) > 0 {
-		t.Fatalf("the map is %+v and the audit %+v", fit, b.modeSearch)
+	if fit == nil || !b.UsesMap || b.Attempt != plan.Multilevel || fit.Steps > 5 || len(b.explorer.ModeSearch.Others) > 0 {
+		t.Fatalf("the map is %+v and the audit %+v", fit, b.explorer.ModeSearch)
 	}
 	if recorded := b.Record().Facts.MapGradients; recorded != fit.Gradients || recorded == 0 || recorded > 1000 {
 		t.Errorf("the plan records %d gradients of %d", recorded, fit.Gradients)

@@ -7,8 +7,6 @@ package prepared
 import (
 	"fmt"
 	"time"
-
-	"github.com/drey-sampler/drey/internal/execute/watchdog"
 )
 
 // noteOvertime tells the user if the time limit passes before stop is called.
@@ -27,15 +25,4 @@ func (b *builder) noteOvertime() (stop func()) {
 			<-noted
 		}
 	}
-}
-
-// loopTimeout returns the time after which an open loop ends a measurement, or 0 if none does. Chains could not finish a
-// gradient that takes longer than their time limit either.
-func (b *builder) loopTimeout() (time.Duration, error) {
-	timeout, err := watchdog.Timeout()
-	limit := b.given.MaxTime
-	if timeout == 0 || (limit > 0 && limit < timeout) {
-		return limit, err
-	}
-	return timeout, err
 }

@@ -1,4 +1,4 @@
-package prepared
+package explore
 
 // This file checks whether the leapfrog steps under a transport map can take their forces in 32 bits.
 
@@ -17,33 +17,25 @@ import (
 // the order of magnitude of their error even if that has one direction only.
 const forcePoints = 4
 
-// checkForces returns plan.MapFit.Forces of an attempt. A failure leaves the steps their 64 bits, but see unlessFailed.
-func (b *builder) checkForces(made *attempt) *plan.ForceCheck {
-	if made.Fit.Reason != nil || !b.MayStepInF32() {
+// checkForces returns plan.MapFit.Forces of an attempt. A failure leaves the steps their 64 bits, but see UnlessFailed.
+func (e *Explorer) checkForces(made *attempt) *plan.ForceCheck {
+	if made.Fit.Reason != nil || !e.MayStepInF32() {
 		return nil
 	}
 	check := &plan.ForceCheck{}
 	check.Failure = chain.Guard(func() (err error) {
-		check.SquareError, err = b.forceError(made.fitted)
+		check.SquareError, err = e.forceError(made.fitted)
 		return err
 	})
 	return check
 }
 
-func (b *builder) forceError(m *transportmap.Map) (_ float64, err error) {
-	table, err := b.rows()
+func (e *Explorer) forceError(m *transportmap.Map) (_ float64, err error) {
+	separated, table, err := e.Separated()
 	if err != nil {
 		return 0, err
 	}
-	if b.separated == nil {
-		if err := b.separateRows(); err != nil {
-			return 0, err
-		}
-	}
-	if obstacle := b.facts.Separation.Obstacle; obstacle != nil {
-		return 0, obstacle
-	}
-	run, err := m.Apply(b.separated)
+	run, err := m.Apply(separated)
 	if err != nil {
 		return 0, err
 	}
@@ -52,10 +44,10 @@ func (b *builder) forceError(m *transportmap.Map) (_ float64, err error) {
 		return 0, err
 	}
 	starts := slices.Collect(slices.Chunk(columns[0].Array().Float64s(), columns[0].Shape[1]))
-	rows, err := pass.NewPass(b.Engines.For(engines.AllRows), run.Surrogate, run.Columns, table, b.hostThreads())
+	rows, err := pass.NewPass(e.Engines.For(engines.AllRows), run.Surrogate, run.Columns, table, e.hostThreads())
 	if err != nil {
 		return 0, err
 	}
 	defer func() { err = errors.Join(err, rows.Close()) }()
-	return chain.ForceError(b.given.Context, run, rows, starts[:min(len(starts), forcePoints)])
+	return chain.ForceError(e.Given.Context, run, rows, starts[:min(len(starts), forcePoints)])
 }

@@ -1,14 +1,16 @@
-package prepared
+package explore
 
 import (
-	"encoding/json"
 	"errors"
 	"math"
 	"math/rand/v2"
 	"slices"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/dev/testmodels"
 	"github.com/drey-sampler/drey/internal/dev/testseed"
+	"github.com/drey-sampler/drey/internal/execute/engines"
+	"github.com/drey-sampler/drey/internal/posterior/density"
 	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/transportmap"
@@ -17,28 +19,39 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// beforeBlockMap returns a builder that has made its audit, and whose next attempt is a block map.
-func beforeBlockMap(t *testing.T, m *model.Model, seed uint64) *builder {
+// beforeBlockMap returns an explorer that has made its audit, and whose next attempt is a block map.
+func beforeBlockMap(t *testing.T, m *model.Model, seed uint64) *Explorer {
 	t.Helper()
 	cfg := plan.DefaultConfig()
 	cfg.Seed, cfg.Workers = new(testseed.Shift(seed)), 1
-	b := &builder{Sampler: mustCompile(t, cfg, modeldata.Model{Model: m}), maps: map[plan.Attempt]*transportmap.Map{}}
-	t.Cleanup(func() { _ = b.close() })
-	if err := errors.Join(b.deriveFacts(), b.analyseStructure()); err != nil {
-		t.Fatal(err)
+	cfg.Context = t.Context()
+	cfg = cfg.Provisional()
+	options := cfg.ModelOptions(nil)
+	options.Chains = true
+	bundle := testmodels.Must(model.Compile(m, options))
+	whole := m.Whole(bundle)
+	inChains := func() (*model.Reduced, error) { return whole, nil }
+	d := testmodels.Must(density.InMemory(whole, whole, inChains, density.Options{Context: cfg.Context, Threads: 1, ForMap: true}))
+	facts := &plan.Facts{Dimension: bundle.Manifest.Dimension, F64: true, GradientSeconds: plan.Loops{}.Estimate(bundle.LogDensity).Seconds}
+	e := New(Target{
+		Given: cfg, Model: modeldata.Model{Model: m}, Bundle: bundle, Engines: engines.SetOf(engines.Host()), Threads: 1,
+		Posterior: func() (*density.Density, error) { return d, nil }, HasPosterior: true, InChains: inChains,
+		Positions: func() ([][]float64, error) { return nil, nil },
+	}, &plan.Plan{}, facts)
+	t.Cleanup(func() { _ = e.Close() })
+	for _, measure := range []func() error{e.AnalyseStructure, e.SearchModes} {
+		if err := measure(); err != nil {
+			t.Fatal(err)
+		}
+		*e.Plan = testmodels.Must(plan.Decide(cfg, *facts))
 	}
-	b.Plan = orPanic(plan.Decide(b.given, b.facts))
-	if err := b.searchModes(); err != nil {
-		t.Fatal(err)
-	}
-	b.Plan = orPanic(plan.Decide(b.given, b.facts))
-	b.Attempt = plan.FirstBlock
-	return b
+	e.Attempt = plan.FirstBlock
+	return e
 }
 
 // twoPeaks has effects, and a first parameter with unit normal peaks at 0 and at other. The second has the given relative mass.
 func twoPeaks(other, logMass float64) *model.Model {
-	return orPanic(model.New("peaks", tensor.F64, func(c *model.Context, _ struct{}) {
+	return testmodels.Must(model.New("peaks", tensor.F64, func(c *model.Context, _ struct{}) {
 		prior := dist.Normal(0, 1)
 		x := c.Sample("x", prior)
 		c.Factor("peak", dist.Normal(other, 1).LogProb(x).Sub(prior.LogProb(x)).Add(logMass).Softplus())
@@ -61,27 +74,27 @@ func TestPilotEndsInHeaviestMode(t *testing.T) {
 		{"disagrees between modes with mass", 5000, -1, []float64{0, 5000}, 0, true},
 		{"agrees across two bumps", 3.2, -0.2, []float64{3.2}, 0, false},
 	} {
-		b := beforeBlockMap(t, twoPeaks(c.other, c.logMass), 1)
+		e := beforeBlockMap(t, twoPeaks(c.other, c.logMass), 1)
 		earlier := &plan.MapFit{Outcome: plan.Refused, Reason: errors.New("refused")}
-		b.facts.Maps[plan.FirstRegression] = earlier
+		e.facts.Maps[plan.FirstRegression] = earlier
 		var positions [][]float64
 		for i := range transportmap.MaxStarts {
-			position := slices.Repeat([]float64{math.Sin(float64(i))}, b.facts.Dimension)
+			position := slices.Repeat([]float64{math.Sin(float64(i))}, e.facts.Dimension)
 			position[0] += c.starts[i%len(c.starts)]
 			positions = append(positions, position)
 		}
-		first := orPanic(b.attemptMap(startsAt(positions)))
-		made := orPanic(b.settle(first))
+		first := testmodels.Must(e.attemptMap(startsAt(positions)))
+		made := testmodels.Must(e.settle(first))
 		if made.Fit.Reason != nil || (made != first) != c.repeated {
 			t.Fatalf("%s: the first pilot gives %v, and the last %v", c.name, first.Fit.Reason, made.Fit.Reason)
 		}
 		if slices.ContainsFunc(made.Ends, func(end []float64) bool { return math.Abs(end[0]-c.want) > 10 }) {
 			t.Errorf("%s: a chain ends far from %v", c.name, c.want)
 		}
-		if separate := c.other > 10; separate && b.facts.Audit.Modes != plan.SeveralModes {
-			t.Errorf("%s: the run would not warn: %+v", c.name, b.modeSearch)
+		if separate := c.other > 10; separate && e.facts.Audit.Modes != plan.SeveralModes {
+			t.Errorf("%s: the run would not warn: %+v", c.name, e.ModeSearch)
 		}
-		if kept := b.facts.Maps[plan.FirstRegression] == earlier; kept != (c.want == 0) {
+		if kept := e.facts.Maps[plan.FirstRegression] == earlier; kept != (c.want == 0) {
 			t.Errorf("%s: the earlier attempt is kept: %v", c.name, kept)
 		}
 	}
@@ -101,7 +114,7 @@ func growthCurves() *model.Model {
 			y = append(y, top*(1-math.Exp(-math.Pow(time/scale, shape)))+220*r.NormFloat64())
 		}
 	}
-	return orPanic(model.New("growth", tensor.F64, func(c *model.Context, _ struct{}) {
+	return testmodels.Must(model.New("growth", tensor.F64, func(c *model.Context, _ struct{}) {
 		term := c.Plate("term", 3)
 		mu := term.Sample("mu", dist.Normal([]float64{9000, 1, 60}, []float64{2000, 2, 15}))
 		root := c.Sample("L", dist.LKJCholesky(3, 1)).Mul(term.Sample("tau", dist.HalfCauchy(3000)).ExpandDims(1))
@@ -117,13 +130,13 @@ func TestStragglersCostNoMap(t *testing.T) {
 	const seeds, wanted = 20, 2
 	m, kept := growthCurves(), 0
 	for seed := uint64(0); seed < seeds && kept < wanted; seed++ {
-		b := beforeBlockMap(t, m, seed)
-		first := orPanic(b.attemptMap(b.firstStarts))
-		made := orPanic(b.settle(first))
+		e := beforeBlockMap(t, m, seed)
+		first := testmodels.Must(e.attemptMap(e.firstStarts))
+		made := testmodels.Must(e.settle(first))
 		if first.Fit.Reason != nil && made.Fit.Reason == nil {
 			kept++
 		}
-		sigma := b.Bundle.Manifest.Site("sigma").Offset
+		sigma := e.Bundle.Manifest.Site("sigma").Offset
 		for _, end := range made.Ends { // 54 rows give the logarithm of the noise's scale a standard deviation of about 0.12
 			if !(math.Abs(end[sigma]-math.Log(220)) < 0.8) {
 				t.Fatalf("seed %d: a chain ends with sigma = %v, want about 220", seed, math.Exp(end[sigma]))
@@ -137,29 +150,31 @@ func TestStragglersCostNoMap(t *testing.T) {
 
 // TestChainsStartAtLeaders has a pilot that is refused where the audit has failed too.
 func TestChainsStartAtLeaders(t *testing.T) {
-	b := beforeBlockMap(t, growthCurves(), 1)
-	for seed := uint64(2); b.facts.Audit.Modes != plan.UnknownModes; seed++ { // it fails on three seeds of four
+	e := beforeBlockMap(t, growthCurves(), 1)
+	for seed := uint64(2); e.facts.Audit.Modes != plan.UnknownModes; seed++ { // it fails on three seeds of four
 		if seed > 20 {
 			t.Fatal("the audit always finds the modes, so this test needs a harder model")
 		}
-		b = beforeBlockMap(t, growthCurves(), seed)
+		e = beforeBlockMap(t, growthCurves(), seed)
 	}
-	b.facts.Maps[plan.FirstBlock] = &plan.MapFit{Outcome: plan.Refused, Reason: transportmap.ErrDivergent, HasLeaders: true}
+	e.facts.Maps[plan.FirstBlock] = &plan.MapFit{Outcome: plan.Refused, Reason: transportmap.ErrDivergent, HasLeaders: true}
 	for i := range 3 {
-		position := make([]float64, b.facts.Dimension)
-		position[b.Bundle.Manifest.Site("sigma").Offset] = float64(i)
-		b.leaders = append(b.leaders, position)
+		position := make([]float64, e.facts.Dimension)
+		position[e.Bundle.Manifest.Site("sigma").Offset] = float64(i)
+		e.leaders = append(e.leaders, position)
 	}
-	if err := errors.Join(b.decide(), b.build()); err != nil {
-		t.Fatal(err)
+	for *e.Plan = testmodels.Must(plan.Decide(e.Given, *e.facts)); e.Next == plan.FitMap; *e.Plan = testmodels.Must(plan.Decide(e.Given, *e.facts)) {
+		if err := e.FitMap(); err != nil {
+			t.Fatal(err)
+		}
 	}
-	var starts []struct{ Sigma float64 }
-	if err := json.Unmarshal(b.Config.Init.Text, &starts); err != nil || len(starts) != 4 || !b.facts.Placement.Leaders {
-		t.Fatalf("the starts are %v: %v", starts, err)
+	mode := e.SummariseMode()
+	if e.Next != plan.PlaceChains || !mode.Leaders || len(mode.Draws) != 3 {
+		t.Fatalf("the plan asks for %v, and the starts are %+v", e.Next, mode)
 	}
-	for i, start := range starts {
-		if want := math.Exp(float64(i % 3)); math.Abs(start.Sigma-want) > 1e-9 {
-			t.Errorf("chain %d starts with sigma = %v, want %v", i, start.Sigma, want)
+	for i, start := range mode.Draws {
+		if want := math.Exp(float64(i)); math.Abs(start["sigma"][0]-want) > 1e-9 {
+			t.Errorf("start %d has sigma = %v, want %v", i, start["sigma"], want)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package prepared
+package explore
 
 // This file fits a block map beside the audit. It is discarded if there are several optima, or if a multilevel map comes
 // first. The result is therefore that of the sequential order.
@@ -14,8 +14,8 @@ import (
 	"github.com/drey-sampler/drey/internal/transportmap"
 )
 
-// minSpeculativeThreads is the number from which a fit that may be discarded does not hold up the audit. A resource bound.
-const minSpeculativeThreads = 4
+// MinSpeculativeThreads is the number from which a fit that may be discarded does not hold up the audit. A resource bound.
+const MinSpeculativeThreads = 4
 
 // A speculation is the first attempt, under way on other threads or on another worker.
 type speculation struct {
@@ -23,49 +23,52 @@ type speculation struct {
 	discard func()          // ends it, and waits for its threads
 }
 
-// assumingOneOptimum returns a builder whose audit has found one optimum, if its plan then asks for a block map. Otherwise
+// assumingOneOptimum returns an explorer whose audit has found one optimum, if its plan then asks for a block map. Otherwise
 // it returns nil.
-func (b *builder) assumingOneOptimum() *builder {
-	ahead := *b
-	ahead.Sampler = new(*b.Sampler)
+func (e *Explorer) assumingOneOptimum() *Explorer {
+	ahead := *e
+	ahead.facts = new(*e.facts)
 	ahead.facts.Audit = &plan.Audit{Modes: plan.OneOptimum}
-	var err error
-	ahead.Plan, err = plan.Decide(ahead.given, ahead.facts)
+	decided, err := plan.Decide(ahead.Given, *ahead.facts)
+	ahead.Plan = &decided
 	if err != nil || ahead.Next != plan.FitMap || !ahead.Attempt.IsBlockMap() {
 		return nil
 	}
-	if b.facts.Structure.Tall { // the fit needs the audit's correction
+	if e.facts.Structure.Tall { // the fit needs the audit's correction
 		return nil
 	}
 	return &ahead
 }
 
+// MaySpeculate reports whether the first attempt could be made beside the audit.
+func (e *Explorer) MaySpeculate() bool { return e.assumingOneOptimum() != nil }
+
 // voidsSpeculation reports whether the audit has contradicted what assumingOneOptimum assumes.
-func (b *builder) voidsSpeculation() bool {
-	return b.facts.Audit.Modes != plan.OneOptimum || b.facts.Audit.FoundByPasses
+func (e *Explorer) voidsSpeculation() bool {
+	return e.facts.Audit.Modes != plan.OneOptimum || e.facts.Audit.FoundByPasses
 }
 
 // speculate starts the attempt in this process, if it has threads to spare.
-func (b *builder) speculate() {
-	if b.speculation != nil || b.allThreads() < minSpeculativeThreads || concurrent.Recording() {
+func (e *Explorer) speculate() {
+	if e.speculation != nil || e.Threads < MinSpeculativeThreads || concurrent.Recording() {
 		return
 	}
-	ahead := b.assumingOneOptimum()
+	ahead := e.assumingOneOptimum()
 	if ahead == nil {
 		return
 	}
-	ctx, cancel := context.WithCancel(b.given.Context)
-	ahead.given.Context = ctx
+	ctx, cancel := context.WithCancel(e.Given.Context)
+	ahead.Given.Context = ctx
 	var made *attempt
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		_ = chain.Guard(func() (err error) { // fitMap repeats a failed attempt, and reports its error
+		_ = chain.Guard(func() (err error) { // FitMap repeats a failed attempt, and reports its error
 			made, err = ahead.attemptMap(ahead.firstStarts)
 			return err
 		})
 	}()
-	b.speculation = &speculation{
+	e.speculation = &speculation{
 		wait: func() *attempt {
 			<-done
 			return made
@@ -78,24 +81,24 @@ func (b *builder) speculate() {
 }
 
 // recordBeside tells a recorder of the task graph that the audit, which lasts until end, has the attempt beside it.
-func (b *builder) recordBeside() (end func()) {
-	if !concurrent.Recording() || b.assumingOneOptimum() == nil {
+func (e *Explorer) recordBeside() (end func()) {
+	if !concurrent.Recording() || !e.MaySpeculate() {
 		return func() {}
 	}
 	endAside := concurrent.StageAside("audit")
 	return func() {
 		endAside()
-		if b.voidsSpeculation() { // an empty stage takes the place of the discarded attempt
+		if e.voidsSpeculation() { // an empty stage takes the place of the discarded attempt
 			concurrent.Stage("audit")()
 		}
 	}
 }
 
 // endSpeculation discards the speculation, if there is one.
-func (b *builder) endSpeculation() {
-	if b.speculation != nil {
-		b.speculation.discard()
-		b.speculation = nil
+func (e *Explorer) endSpeculation() {
+	if e.speculation != nil {
+		e.speculation.discard()
+		e.speculation = nil
 	}
 }
 
@@ -105,9 +108,9 @@ type companionResult struct {
 	Map     []byte  // encoded; nil for none
 }
 
-// fitForCompanion makes the attempt as a job of its own.
-func (b *builder) fitForCompanion() (*companionResult, error) {
-	ahead := b.assumingOneOptimum()
+// FitForCompanion makes the attempt as a job of its own.
+func (e *Explorer) FitForCompanion() (any, error) {
+	ahead := e.assumingOneOptimum()
 	if ahead == nil {
 		return nil, errors.New("the plan does not begin with a block map")
 	}
@@ -123,8 +126,8 @@ func (b *builder) fitForCompanion() (*companionResult, error) {
 	return result, err
 }
 
-// awaitCompanion returns the speculation of such a job. Its submitter ends it.
-func awaitCompanion(ctx context.Context, call task.Call) *speculation {
+// AwaitCompanion makes such a job the speculation. Its submitter ends it.
+func (e *Explorer) AwaitCompanion(ctx context.Context, call task.Call) {
 	wait := func() *attempt {
 		var result companionResult
 		err := call.Companion(ctx, &result)
@@ -136,5 +139,5 @@ func awaitCompanion(ctx context.Context, call task.Call) *speculation {
 		}
 		return &result.Attempt
 	}
-	return &speculation{wait: wait, discard: func() {}}
+	e.speculation = &speculation{wait: wait, discard: func() {}}
 }

@@ -1,4 +1,4 @@
-package prepared
+package explore
 
 // This file decides where the pilot of a block map starts, and starts it again where its own evidence and the audit's masses
 // show a better place. The audit alone rejects no map: its optima may be bumps of one mode.
@@ -27,54 +27,54 @@ type pilotStarts func(*transportmap.Options, *plan.MapFit) error
 
 // firstStarts are dispersed, or the user's, unless the audit knows several optima. The chains must not be left to find the
 // right one. They start in all that matter, and agree if those are only bumps of one mode.
-func (b *builder) firstStarts(o *transportmap.Options, fit *plan.MapFit) (err error) {
-	modes, tall := b.facts.Audit.Modes, b.facts.Structure.Tall
+func (e *Explorer) firstStarts(o *transportmap.Options, fit *plan.MapFit) (err error) {
+	modes, tall := e.facts.Audit.Modes, e.facts.Structure.Tall
 	if modes == plan.SeveralModes && tall { // its subsample is accurate in one mode only
-		return b.heaviestStarts(o, fit)
+		return e.heaviestStarts(o, fit)
 	}
 	if modes == plan.DominantMode || modes == plan.SeveralModes || tall {
-		o.Starts, err = b.audit.InitialPositions(transportmap.MaxStarts)
+		o.Starts, err = e.Audit.InitialPositions(transportmap.MaxStarts)
 		o.InModes = o.Starts != nil
 		if fit.InAllModes = o.InModes; o.InModes || err != nil {
 			return err
 		}
 	}
-	o.Starts, err = b.givenPositions()
+	o.Starts, err = e.Positions()
 	return err
 }
 
 // heaviestStarts are in the audit's heaviest mode alone.
-func (b *builder) heaviestStarts(o *transportmap.Options, _ *plan.MapFit) (err error) {
-	o.Starts, err = b.audit.HeaviestPositions(transportmap.MaxStarts)
+func (e *Explorer) heaviestStarts(o *transportmap.Options, _ *plan.MapFit) (err error) {
+	o.Starts, err = e.Audit.HeaviestPositions(transportmap.MaxStarts)
 	o.InModes = o.Starts != nil
 	return err
 }
 
 // settle gives the candidates of an attempt to the audit, and repeats it until its chains agree in the heaviest mode or there
 // is no better place to start. It returns the last one.
-func (b *builder) settle(made *attempt) (_ *attempt, err error) {
+func (e *Explorer) settle(made *attempt) (_ *attempt, err error) {
 	inHeaviest := false // a pilot has started there
 	for pilots := 1; ; pilots++ {
-		found := b.consider(made.Candidates)
+		found := e.Consider(made.Candidates)
 		if found.NewHeaviest {
 			inHeaviest = false
-			b.forgetMaps()
+			e.forgetMaps()
 		}
 		if found.Optima > 1 && made.Leaders != nil {
-			b.dropNegligible(made)
+			e.dropNegligible(made)
 		}
 		var starts pilotStarts
 		switch {
-		case b.audit == nil:
-		case !inHeaviest && (b.inLightMode(made, found) || b.inSeveralModes(made, found)):
-			starts, inHeaviest = b.heaviestStarts, true
+		case e.Audit == nil:
+		case !inHeaviest && (e.inLightMode(made, found) || e.inSeveralModes(made, found)):
+			starts, inHeaviest = e.heaviestStarts, true
 		case made.Unsettled:
 			starts = startsAt(made.Leaders)
 		}
 		if starts == nil || pilots == maxPilots {
 			return made, nil
 		}
-		if made, err = b.attemptMap(starts); err != nil {
+		if made, err = e.attemptMap(starts); err != nil {
 			return nil, err
 		}
 	}
@@ -82,12 +82,12 @@ func (b *builder) settle(made *attempt) (_ *attempt, err error) {
 
 // dropNegligible takes the superchains in modes that the audit finds negligible from the leaders of a failed pilot. It weighs
 // them more exactly than the pilot can.
-func (b *builder) dropNegligible(made *attempt) {
-	if b.audit == nil {
+func (e *Explorer) dropNegligible(made *attempt) {
+	if e.Audit == nil {
 		return
 	}
-	b.recordAudit(func() error {
-		kept, err := b.audit.WithMass(made.Leaders)
+	e.recordAudit(func() error {
+		kept, err := e.Audit.WithMass(made.Leaders)
 		if err == nil && len(kept) >= transportmap.MinLeaders && len(kept) < len(made.Leaders) {
 			made.Leaders, made.Unsettled = kept, true
 		}
@@ -104,22 +104,22 @@ func startsAt(positions [][]float64) pilotStarts {
 }
 
 // forgetMaps drops the attempts that were made in a mode which is no longer the heaviest.
-func (b *builder) forgetMaps() {
-	clear(b.facts.Maps[:])
-	clear(b.maps)
+func (e *Explorer) forgetMaps() {
+	clear(e.facts.Maps[:])
+	clear(e.Fitted)
 }
 
 // inLightMode reports whether a pilot has agreed in another mode than the heaviest, and not just on another bump of it.
-func (b *builder) inLightMode(made *attempt, found audit.Findings) bool {
-	return made.Ends != nil && found.FirstIsLight && !covers(made.Ends, b.dominant)
+func (e *Explorer) inLightMode(made *attempt, found audit.Findings) bool {
+	return made.Ends != nil && found.FirstIsLight && !covers(made.Ends, e.Dominant)
 }
 
 // inSeveralModes reports whether the audit explains why a pilot has failed, and knows which of its chains to follow. It
 // then warns of the others that have mass. That pays only if the heaviest mode has no map yet.
-func (b *builder) inSeveralModes(made *attempt, found audit.Findings) bool {
-	regression := b.facts.Maps[plan.FirstRegression]
+func (e *Explorer) inSeveralModes(made *attempt, found audit.Findings) bool {
+	regression := e.facts.Maps[plan.FirstRegression]
 	hasMap := regression != nil && regression.Reason == nil
-	knowsHeaviest := b.facts.Audit.Modes != plan.UnknownModes && !b.modeSearch.Incomplete
+	knowsHeaviest := e.facts.Audit.Modes != plan.UnknownModes && !e.ModeSearch.Incomplete
 	return made.Leaders != nil && found.Optima > 1 && knowsHeaviest && !hasMap
 }
 

@@ -1,4 +1,4 @@
-package prepared
+package explore
 
 import (
 	"cmp"
@@ -18,18 +18,18 @@ import (
 // This file fits the transport map of many rows: by passes over them, or else to a subsample.
 
 // findLevels makes the first part of a multilevel map's fit, if the plan tries a map, and returns the mode for the audit. It
-// returns nil if the model has no such map. A failed pass is no such finding: see unlessFailed.
-func (b *builder) findLevels(d *density.Density, starts [][]float64) (first *audit.Guess) {
-	if !b.TriesMap || d.Rows == nil {
+// returns nil if the model has no such map. A failed pass is no such finding: see UnlessFailed.
+func (e *Explorer) findLevels(d *density.Density, starts [][]float64) (first *audit.Guess) {
+	if !e.TriesMap || d.Rows == nil {
 		return nil
 	}
 	var start []float64
 	if len(starts) > 0 {
 		start = starts[0]
 	}
-	b.noLevels = chain.Guard(func() (err error) {
-		if b.levels, err = multilevel.Find(d, b.structure, b.cut, start); err == nil {
-			mean, sd := b.levels.Normal()
+	e.noLevels = chain.Guard(func() (err error) {
+		if e.levels, err = multilevel.Find(d, e.Structure, e.cut, start); err == nil {
+			mean, sd := e.levels.Normal()
 			first = &audit.Guess{Mean: mean, SD: sd}
 		}
 		return err
@@ -38,28 +38,28 @@ func (b *builder) findLevels(d *density.Density, starts [][]float64) (first *aud
 }
 
 // fitLevels makes the rest of that fit. After a refusal the other maps are tried.
-func (b *builder) fitLevels(fit *plan.MapFit, o transportmap.Options) error {
+func (e *Explorer) fitLevels(fit *plan.MapFit, o transportmap.Options) error {
 	fit.Reason = chain.Guard(func() error {
-		_, err := b.levels.Fit(o)
+		_, err := e.levels.Fit(o)
 		return err
 	})
 	if fit.Reason != nil {
 		fit.Outcome = plan.Refused
 	}
-	return context.Cause(b.given.Context)
+	return context.Cause(e.Given.Context)
 }
 
 // fitTarget returns the density that a map is fitted to. For tall data it adapts the options, and fails with
 // marginal.ErrNoMode if the audit has found no mode at which to correct the subsample.
-func (b *builder) fitTarget(o *transportmap.Options) (*model.Reduced, error) {
-	if !b.facts.Structure.Tall {
-		return b.fittedDensity()
+func (e *Explorer) fitTarget(o *transportmap.Options) (*model.Reduced, error) {
+	if !e.facts.Structure.Tall {
+		return e.fittedDensity()
 	}
-	run := b.audit.Corrected()
+	run := e.Audit.Corrected()
 	if run == nil {
 		return nil, marginal.ErrNoMode
 	}
-	d, err := b.Posterior()
+	d, err := e.Posterior()
 	if err != nil {
 		return nil, err
 	}

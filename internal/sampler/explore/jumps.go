@@ -1,4 +1,4 @@
-package prepared
+package explore
 
 // This file fits a transport map to each mode that matters, and joins them.
 
@@ -22,33 +22,33 @@ import (
 var errNoKindOfMap = errors.New("too many parameters affect all others")
 
 // fitAllModes records the attempt plan.AllModes. Any failure is a refusal, after which the plan goes on as for one mode.
-func (b *builder) fitAllModes() error {
+func (e *Explorer) fitAllModes() error {
 	defer concurrent.Stage("fit")()
 	fit := &plan.MapFit{}
-	heaviest := b.dominant
+	heaviest := e.Dominant
 	var joined *transportmap.Map
 	fit.Reason = chain.Guard(func() (err error) {
-		joined, err = b.joinModes(fit)
+		joined, err = e.joinModes(fit)
 		return err
 	})
 	if fit.Reason != nil {
 		fit.Outcome = plan.Refused
 	}
-	b.recordAudit(func() error { return nil }) // it has searched further
-	if !slices.Equal(b.dominant, heaviest) {
-		b.forgetMaps()
+	e.recordAudit(func() error { return nil }) // it has searched further
+	if !slices.Equal(e.Dominant, heaviest) {
+		e.forgetMaps()
 	}
-	b.facts.Maps[plan.AllModes], b.maps[plan.AllModes] = fit, joined
+	e.facts.Maps[plan.AllModes], e.Fitted[plan.AllModes] = fit, joined
 	return nil
 }
 
 // joinModes returns the joined map. It describes the map's worst mode in fit, but the step size is the first mode's.
-func (b *builder) joinModes(fit *plan.MapFit) (*transportmap.Map, error) {
-	run, err := b.fittedDensity()
+func (e *Explorer) joinModes(fit *plan.MapFit) (*transportmap.Map, error) {
+	run, err := e.fittedDensity()
 	if err != nil {
 		return nil, err
 	}
-	separation, err := b.audit.Separate(transportmap.MaxStarts)
+	separation, err := e.Audit.Separate(transportmap.MaxStarts)
 	if err != nil {
 		return nil, err
 	}
@@ -58,7 +58,7 @@ func (b *builder) joinModes(fit *plan.MapFit) (*transportmap.Map, error) {
 		if err != nil {
 			return nil, err
 		}
-		r, err := b.fitMode(restricted, separation.Problem, mode)
+		r, err := e.fitMode(restricted, separation.Problem, mode)
 		if err != nil {
 			return nil, fmt.Errorf("mode %d of %d got no transport map, because %w", k+1, len(separation.Modes), err)
 		}
@@ -74,30 +74,30 @@ func (b *builder) joinModes(fit *plan.MapFit) (*transportmap.Map, error) {
 	fit.Modes = len(parts)
 	fit.StepSize = parts[0].StepSize
 	fit.Steps += float64(len(parts) - 1)
-	fit.Seconds = b.facts.Loops.Estimate(joined.Pullback()).Seconds
+	fit.Seconds = e.facts.Loops.Estimate(joined.Pullback()).Seconds
 	fit.LoopSteps = loopSteps(joined)
 	return joined, nil
 }
 
 // fitMode fits a map to a run that is restricted to one mode of p: a regression map, or else a block map.
-func (b *builder) fitMode(run *model.Reduced, p *marginal.Problem, mode audit.SeparateMode) (r *transportmap.Result, err error) {
-	o := transportmap.Options{TargetAccept: b.given.TargetAccept, Seed: *b.given.Seed, Chains: b.MapChains(), Threads: b.hostThreads(), Thorough: true}
-	if o.Engine, err = b.watched(engines.MapFit, run); err != nil {
+func (e *Explorer) fitMode(run *model.Reduced, p *marginal.Problem, mode audit.SeparateMode) (r *transportmap.Result, err error) {
+	o := transportmap.Options{TargetAccept: e.Given.TargetAccept, Seed: *e.Given.Seed, Chains: e.MapChains(), Threads: e.hostThreads(), Thorough: true}
+	if o.Engine, err = e.watched(engines.MapFit, run); err != nil {
 		return nil, err
 	}
 	err = errNoKindOfMap
-	if b.MayFitRegressionMap() {
-		r, err = b.fitRegressionIn(run, p, mode.Mode, o)
+	if e.MayFitRegressionMap() {
+		r, err = e.fitRegressionIn(run, p, mode.Mode, o)
 	}
-	if err != nil && b.MayFitBlockMap() && b.given.Context.Err() == nil {
+	if err != nil && e.MayFitBlockMap() && e.Given.Context.Err() == nil {
 		o.Starts, o.InModes = mode.Starts, true
-		r, _, err = block.Fit(b.given.Context, run, b.cut, o)
+		r, _, err = block.Fit(e.Given.Context, run, e.cut, o)
 	}
 	return r, err
 }
 
-func (b *builder) fitRegressionIn(run *model.Reduced, p *marginal.Problem, mode *marginal.Mode, o transportmap.Options) (_ *transportmap.Result, err error) {
-	d, err := marginal.Open(b.given.Context, o.Engine, run, b.structure)
+func (e *Explorer) fitRegressionIn(run *model.Reduced, p *marginal.Problem, mode *marginal.Mode, o transportmap.Options) (_ *transportmap.Result, err error) {
+	d, err := marginal.Open(e.Given.Context, o.Engine, run, e.Structure)
 	if err != nil {
 		return nil, err
 	}
@@ -109,5 +109,5 @@ func (b *builder) fitRegressionIn(run *model.Reduced, p *marginal.Problem, mode 
 	d.AddThreads(o.Threads)
 	restricted := p.On(d)
 	restricted.Random = p.Random
-	return regression.Fit(restricted, mode, run, b.structure, o)
+	return regression.Fit(restricted, mode, run, e.Structure, o)
 }
