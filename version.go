@@ -34,7 +34,7 @@ import (
 //go:embed internal/compiler/vmap/*[^t].go
 //go:embed internal/compiler/workload/*[^t].go
 //go:embed internal/execute/compiled/*[^t].go
-//go:embed internal/execute/engines/*[^t].go
+//go:embed internal/execute/engines/*[^s]t.go internal/execute/engines/*[^t].go
 //go:embed internal/execute/engines/probe/*[^t].go
 //go:embed internal/execute/task/*[^t].go internal/execute/task/*[^t]est.go
 //go:embed internal/execute/taskpool/*[^t].go
@@ -68,13 +68,18 @@ import (
 //go:embed internal/rows/rowprogram/*[^t].go
 //go:embed internal/rows/totals/*[^t].go
 //go:embed internal/run/local/*[^s]t.go internal/run/local/*[^t].go
+//go:embed internal/sampler/autoengine/*[^t].go
 //go:embed internal/sampler/blackbox/*[^t].go
 //go:embed internal/sampler/chain/*[^s]t.go internal/sampler/chain/*[^t].go internal/sampler/chain/*[^t]est.go
 //go:embed internal/sampler/check/*[^t].go
+//go:embed internal/sampler/dispatch/*[^t].go
+//go:embed internal/sampler/explore/*[^s]t.go internal/sampler/explore/*[^t].go
+//go:embed internal/sampler/initial/*[^s]t.go internal/sampler/initial/*[^t].go
 //go:embed internal/sampler/job/*[^t].go
 //go:embed internal/sampler/lockstep/*[^s]t.go internal/sampler/lockstep/*[^t].go
+//go:embed internal/sampler/modeldata/*[^s]t.go internal/sampler/modeldata/*[^t].go
 //go:embed internal/sampler/plan/*[^e]st.go internal/sampler/plan/*[^s]t.go internal/sampler/plan/*[^t].go
-//go:embed internal/sampler/prepared/*[^e]st.go internal/sampler/prepared/*[^s]t.go internal/sampler/prepared/*[^t].go internal/sampler/prepared/*[^t]est.go
+//go:embed internal/sampler/prepared/*[^s]t.go internal/sampler/prepared/*[^t].go
 //go:embed internal/sampler/surrogate/*[^e]st.go internal/sampler/surrogate/*[^s]t.go internal/sampler/surrogate/*[^t].go
 //go:embed internal/sampler/svi/*[^s]t.go internal/sampler/svi/*[^t].go
 //go:embed internal/sampler/warmstart/*[^s]t.go

@@ -195,7 +195,7 @@ func whyHopeless(p *prepared.Sampler, c *engineChoice) string {
 
 // compare benchmarks the sampler q on XLA against p on wasm, unless that is hopeless. On a CPU, where XLA rarely wins, the
 // gradient alone is tried first, which compiles much sooner than the sampler.
-func compare(p *prepared.Sampler, q *prepared.Sampler, c *engineChoice) engineVerdict {
+func compare(p, q *prepared.Sampler, c *engineChoice) engineVerdict {
 	if c.hopeless() {
 		return engineVerdict{why: c.whyWasm()}
 	}

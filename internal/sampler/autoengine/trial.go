@@ -19,7 +19,7 @@ func forXLA(p *prepared.Sampler) (*prepared.Sampler, error) {
 
 // trySampler compiles a sampler with an XLA engine, and times it against p on wasm. If XLA cannot compile or run it, wasm
 // wins. XLA keeps compiled programs on disk, so the run does not compile them again.
-func trySampler(p *prepared.Sampler, trial *prepared.Sampler, c *engineChoice) engineVerdict {
+func trySampler(p, trial *prepared.Sampler, c *engineChoice) engineVerdict {
 	step, err := stepSeconds(trial)
 	if err != nil {
 		return unusable(trial.Engines.Main.Name(), err)

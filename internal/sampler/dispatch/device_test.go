@@ -50,7 +50,11 @@ func TestDeviceGetsWholeRows(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if p.Facts.Parts != 0 || len(onGPU.Columns) != len(m.Columns) || len(onGPU.Columns) >= len(onCPU.Columns) {
+	whole, err := prepared.Unplanned(plan.DefaultConfig(), modeldata.Model{Model: m})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if p.Facts.Parts != 0 || len(onGPU.Columns) != len(whole.Run.Columns) || len(onGPU.Columns) >= len(onCPU.Columns) {
 		t.Errorf("a GPU gets %d parts and %d columns, and a CPU %d columns", p.Facts.Parts, len(onGPU.Columns), len(onCPU.Columns))
 	}
 	if got, want := len(onGPU.Starts[0].Init.In), len(onCPU.Starts[0].Init.In)-len(onCPU.Columns)+len(onGPU.Columns); got != want {

@@ -4,6 +4,7 @@ package prepared
 
 import (
 	"cmp"
+	"fmt"
 	"time"
 
 	"github.com/drey-sampler/drey/internal/sampler/plan"
@@ -32,4 +33,24 @@ func (b *builder) finishSeconds(traced time.Time) {
 	b.Seconds.Read = store.Float(max(0, traced.Sub(b.Began)-flow).Seconds())
 	b.Seconds.Trace = store.Float((time.Since(traced) + flow).Seconds())
 	b.Seconds.Map += store.Float(flow.Seconds())
+}
+
+// noteOvertime tells the user if the time limit passes before stop is called. The limit never ends planning: there would be no
+// run to store, so a script that is started again would never advance. To sample without the missing measurements would let
+// the clock choose the draws. The chains then get the whole limit.
+func (b *builder) noteOvertime() (stop func()) {
+	limit, notice := b.given.MaxTime, b.Model.Notice
+	if limit == 0 || notice == nil {
+		return func() {}
+	}
+	noted := make(chan struct{})
+	timer := time.AfterFunc(limit, func() {
+		defer close(noted)
+		notice(fmt.Sprintf("planning takes longer than the time limit of %v: it will finish first, and the chains then get that time", limit))
+	})
+	return func() {
+		if !timer.Stop() {
+			<-noted
+		}
+	}
 }
