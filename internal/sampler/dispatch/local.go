@@ -124,7 +124,7 @@ func blockDraws(draws, most int) int {
 
 // drawSeconds returns a rough upper bound on the time of a transition of a pack.
 func drawSeconds(p *prepared.Sampler, width int, onDevice bool) float64 {
-	step := p.GradientSeconds() * float64(width)
+	step := float64(p.GradientSeconds() * float64(width))
 	costs := engines.DeviceCosts
 	switch {
 	case !onDevice:

@@ -243,7 +243,7 @@ func (c Config) Threads() int {
 // LocalEngine returns the engine on which this machine evaluates a stored run's model. It need not have the XLA plugin
 // or the devices of a cluster's workers.
 func LocalEngine(r *store.Run) string {
-	if r.Cluster != "" && r.Settings.Engine != engines.Reference {
+	if r.Cluster != "" && !engines.Named(r.Settings.Engine).Interprets {
 		return engines.Wasm
 	}
 	return r.Settings.Engine
