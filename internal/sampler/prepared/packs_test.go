@@ -3,25 +3,10 @@ package prepared
 import (
 	"testing"
 
-	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/settings"
-	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 )
-
-func pair(c *model.Context, _ struct{}) {
-	c.Plate("n", 2).Sample("x", dist.Normal(0, 1))
-}
-
-func pairModel(t *testing.T) modeldata.Model {
-	t.Helper()
-	m, err := model.New("pair", model.F64.Float(), pair, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return modeldata.Model{Model: m}
-}
 
 // TestWidths checks that packs are balanced and follow the device's or the user's width.
 func TestWidths(t *testing.T) {
