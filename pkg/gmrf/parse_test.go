@@ -52,6 +52,22 @@ func TestParseGraph(t *testing.T) {
 	}
 }
 
+// TestNamesWithLineBreaks: the lines within a name don't choose the separator, however many they are.
+func TestNamesWithLineBreaks(t *testing.T) {
+	for _, line := range []string{"b", "b;c", "b|c", "b\tc", "b,c", `b";c`, `"b";"c"`, "", "#", "from;to"} {
+		for _, count := range []int{1, 3, 30} {
+			name := "a\n" + strings.Repeat(line+"\n", count) + "z"
+			g, err := NewGraph([][2]string{{name, "next"}}, "island of "+name)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if again, err := ParseGraph(g.String()); err != nil || !slices.Equal(again.Areas(), g.Areas()) {
+				t.Errorf("%q comes back as %q: %v", g, again, err)
+			}
+		}
+	}
+}
+
 func TestParseGraphErrors(t *testing.T) {
 	for text, want := range map[string]string{
 		"\n \n":                          "the file is empty",

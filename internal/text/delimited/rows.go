@@ -97,18 +97,18 @@ func WithoutEmptyColumns(rows []Row) []Row {
 	return rows
 }
 
-// separatorOf returns the separator that most of the first lines have outside quotes, or a space if none has any.
+// separators are those that a table may have, besides spaces. Names are more likely to contain the later ones.
+const separators = "\t;|,"
+
+// separatorOf returns the separator that most of the first rows have outside quotes, or a space if none has any.
 func separatorOf(lines []string) rune {
+	rows := withoutQuotedCells(lines, 20)
 	best, most := ' ', 0
-	for _, separator := range "\t;|," { // names are more likely to contain the later ones
+	for _, separator := range separators {
 		n := 0
-		for _, line := range lines[:min(len(lines), 20)] {
-			parts := strings.Split(line, `"`)
-			for i := 0; i < len(parts); i += 2 {
-				if strings.ContainsRune(parts[i], separator) {
-					n++
-					break
-				}
+		for _, row := range rows {
+			if strings.ContainsRune(row, separator) {
+				n++
 			}
 		}
 		if n > most {
@@ -116,4 +116,33 @@ func separatorOf(lines []string) rune {
 		}
 	}
 	return best
+}
+
+// withoutQuotedCells returns the text outside quotes of at most n rows. A quoted cell may span lines. A quote inside a
+// word, as in 5", opens none.
+func withoutQuotedCells(lines []string, n int) (rows []string) {
+	var row []rune
+	quoted := false
+	for _, line := range lines {
+		mayOpen := true
+		for _, c := range line {
+			switch {
+			case c == '"' && (quoted || mayOpen): // a doubled quote closes the cell and opens it again
+				quoted = !quoted
+				mayOpen = true
+			case !quoted:
+				row = append(row, c)
+				mayOpen = c == ' ' || strings.ContainsRune(separators, c)
+			}
+		}
+		if quoted {
+			continue
+		}
+		rows = append(rows, string(row))
+		row = row[:0]
+		if len(rows) == n {
+			return rows
+		}
+	}
+	return append(rows, string(row)) // with an unclosed quote
 }

@@ -65,3 +65,15 @@ func TestReadSymmetricErrors(t *testing.T) {
 		}
 	}
 }
+
+// TestSeparatorOutsideQuotes has a name of several lines, and quotes that open no cell.
+func TestSeparatorOutsideQuotes(t *testing.T) {
+	long := "a\n" + strings.Repeat("b;c\n", 30) + "d"
+	written := Symmetric{Names: []string{long, "e"}, Entries: []float64{1, 0, 0, 1}}
+	if got, err := ReadSymmetric(written.CSV()); err != nil || !slices.Equal(got.Names, written.Names) {
+		t.Errorf("the names are %q: %v", got.Names, err)
+	}
+	if got := separatorOf([]string{`5" pipe;a`, "b;c"}); got != ';' {
+		t.Errorf("the separator is %q", got)
+	}
+}
