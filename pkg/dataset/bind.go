@@ -43,7 +43,8 @@ const (
 
 func bind(fields []Field, data Data, float tensor.DType, use purpose) (*Bound, error) {
 	data, lacking := data.split()
-	data, notes, misspelt := matchNames(wanted(fields, data), data)
+	excused := slices.DeleteFunc(slices.Clone(fields), func(f Field) bool { return !lacking[f.Name] })
+	data, notes, misspelt := matchNames(wanted(fields, data), data, wanted(excused, data)...)
 	problems := append(checkMissing(fields, data, lacking), misspelt...)
 	if len(problems) > 0 {
 		for _, note := range notes { // an unused column may be the missing one

@@ -24,8 +24,8 @@ func sameName(a, b string) bool { return plainName(a) == plainName(b) }
 
 // matchNames selects a model's columns from data and keys them by the model's names, ignoring case and word separators.
 // The notes list unused and renamed columns. It is an error if a name looks like a misspelling of a column without
-// data, or if no column matches.
-func matchNames(columns []string, data Data) (matched Data, notes []string, problems []error) {
+// data, or if no column matches. For the excused columns, which new rows may lack, such a name gets only a note.
+func matchNames(columns []string, data Data, excused ...string) (matched Data, notes []string, problems []error) {
 	matched = Data{}
 	var others []string
 	for _, name := range slices.Sorted(maps.Keys(data)) {
@@ -75,6 +75,9 @@ func matchNames(columns []string, data Data) (matched Data, notes []string, prob
 			near = "" // all single letters are one edit apart
 		}
 		switch {
+		case near != "" && slices.Contains(excused, near):
+			unused = append(unused, name)
+			notes = append(notes, fmt.Sprintf("the data have no %q, and %q is not taken for it", near, name))
 		case near != "":
 			problems = append(problems, fmt.Errorf("data %q is not a column of the model; did you mean %q?", name, near))
 		case len(matched) == 0 && len(columns) == 0:

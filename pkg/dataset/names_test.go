@@ -1,6 +1,7 @@
 package dataset_test
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 
@@ -68,4 +69,27 @@ func TestOtherOutcome(t *testing.T) {
 	}
 	_, err = model.Compile(m, model.Options{})
 	wantError(t, err, "optional columns missing from the data: correct; columns of the data that the model doesn't use: right")
+}
+
+// TestNewRowsWithSimilarName: new rows may lack an outcome of any type, whatever their other columns are called.
+func TestNewRowsWithSimilarName(t *testing.T) {
+	type trial struct {
+		X      tensor.Value `drey:"x"`
+		Ym     tensor.Value `drey:"ym"`
+		Choice model.Groups `drey:"choice,optional"`
+		Score  tensor.Value `drey:"score,optional"` // which the fit lacks too
+	}
+	x := []float64{1, 2}
+	m, err := model.New("trial", tensor.F64, func(*model.Context, trial) {}, model.Data{"x": x, "ym": x, "choice": []string{"a", "b"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, absent := range map[string]string{"tm": "ym", "choices": "choice", "store": "score"} {
+		got, err := m.WithRows(model.Data{"x": x, name: x}, false)
+		if err != nil {
+			t.Errorf("%s: %v", name, err)
+		} else if want := fmt.Sprintf("the data have no %q, and %q is not taken for it", absent, name); !slices.Contains(got.Notes, want) {
+			t.Errorf("%s: the notes are %q", name, got.Notes)
+		}
+	}
 }

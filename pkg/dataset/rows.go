@@ -109,6 +109,12 @@ func (b *Bound) completed(data Data, newGroups, isPart bool) (all Data, rows map
 			all[c.Name] = unsaid{}
 		}
 	}
+	for _, f := range b.Fields {
+		_, ok := find(f.Name)
+		if f.Optional && f.Kind != Count && !ok && all[f.Name] == nil && !b.partOf(f.Name, data) {
+			all[f.Name] = unsaid{} // such as a categorical outcome, or one that a run of the prior did not have
+		}
+	}
 	for _, name := range slices.Sorted(maps.Keys(b.Statics)) {
 		n := b.Statics[name]
 		if _, ok := find(name); ok || b.Groups[name] != nil {
