@@ -2,6 +2,7 @@ package refit
 
 import (
 	"cmp"
+	"fmt"
 	"math"
 	"slices"
 	"strconv"
@@ -9,6 +10,8 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/format/datafile"
+	"github.com/drey-sampler/drey/internal/format/shards"
+	"github.com/drey-sampler/drey/internal/frontend/formula"
 	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/text/dates"
@@ -31,8 +34,8 @@ type column struct {
 func (c *column) len() int { return len(c.numbers) + len(c.labels) }
 
 // findColumn returns the column By or Time from Data or File, or else from the model's data. It is remembered, so
-// that in a comparison only the first model has to read it.
-func (v *Validation) findColumn(m modeldata.Model, rows int) (*column, error) {
+// that in a comparison only the first model has to read it. dropped are the rows that the model lacks, or nil.
+func (v *Validation) findColumn(m modeldata.Model, dropped *store.DroppedRows, rows int) (*column, error) {
 	name := cmp.Or(v.By, v.Time)
 	if v.column != nil {
 		return v.column, nil
@@ -49,18 +52,9 @@ func (v *Validation) findColumn(m modeldata.Model, rows int) (*column, error) {
 		if names = append(names, c.Name); c.Name != name {
 			continue
 		}
-		if c.Err != nil {
-			return nil, fitted.Invalid(c.Err)
-		}
-		if c.IsDates() {
-			c.ToText()
-		}
-		if v.column = (&column{labels: c.Strings}); c.Strings == nil {
-			var err error
-			v.column.numbers, err = c.Float64s()
-			return v.column, fitted.Invalid(err)
-		}
-		return v.column, nil
+		var err error
+		v.column, err = readColumn(c, v.Data, dropped)
+		return v.column, fitted.Invalid(err)
 	}
 	for _, c := range m.Columns {
 		if names = append(names, c.Name); c.Name == name {
@@ -80,6 +74,67 @@ func (v *Validation) findColumn(m modeldata.Model, rows int) (*column, error) {
 	}
 	return nil, fitted.Invalidf("the run has no column %q, since it keeps only those that its model reads: pass the data file with --data FILE%s",
 		name, spelling.DidYouMean(name, names))
+}
+
+// readColumn returns a column of a table, without the rows that the fit has dropped if the table still has them.
+func readColumn(c *datafile.Column, table datafile.Columns, dropped *store.DroppedRows) (_ *column, err error) {
+	known := c.Known()
+	if known.Err != nil {
+		return nil, known.Err
+	}
+	keep := slices.Repeat([]bool{true}, known.Len())
+	if dropped != nil && len(keep) == dropped.Of {
+		if err := markDropped(keep, table, dropped); err != nil {
+			return nil, fmt.Errorf("%s has %d values, but the fit %s, and %w: give the table that the run was fitted to, or remove those rows",
+				c.Name, len(keep), (*model.DroppedRows)(dropped).Note(), err)
+		}
+	}
+	if c.Err != nil { // values may be missing in the dropped rows
+		complete := slices.Clone(keep)
+		shards.ArrayOf(known).MarkMissing(complete)
+		if !slices.Equal(complete, keep) {
+			return nil, c.Err
+		}
+	}
+	if known.IsDates() {
+		known.ToText()
+	}
+	if known.Strings != nil {
+		return &column{labels: where(keep, known.Strings)}, nil
+	}
+	numbers, err := known.Float64s()
+	return &column{numbers: where(keep, numbers)}, err
+}
+
+// markDropped clears keep for the rows of a table that the fit has dropped. A run records only in which columns they have
+// missing values.
+func markDropped(keep []bool, table datafile.Columns, dropped *store.DroppedRows) error {
+	for _, name := range dropped.Columns {
+		c := table.Get(name)
+		for i := 0; c == nil && i < len(table); i++ {
+			if formula.NormalisedName(table[i].Name) == formula.NormalisedName(name) {
+				c = &table[i]
+			}
+		}
+		if c == nil || c.Known().Err != nil || c.Known().Len() != len(keep) {
+			return fmt.Errorf("the table has no column %s that shows which", name)
+		}
+		shards.ArrayOf(c.Known()).MarkMissing(keep)
+	}
+	if incomplete := len(keep) - len(where(keep, keep)); incomplete != dropped.Count {
+		return fmt.Errorf("the table has %d such rows", incomplete)
+	}
+	return nil
+}
+
+// where returns the elements of x for which keep is true.
+func where[T any](keep []bool, x []T) (out []T) {
+	for i, element := range x {
+		if keep[i] {
+			out = append(out, element)
+		}
+	}
+	return out
 }
 
 func columnOf(c model.Column) *column {
@@ -133,15 +188,11 @@ func (v *Validation) keys(m modeldata.Model, dropped *store.DroppedRows, e *loo.
 	if len(e.Rows()) > 0 {
 		rows = e.Rows()[0]
 	}
-	c, err := v.findColumn(m, rows)
+	c, err := v.findColumn(m, dropped, rows)
 	if err != nil {
 		return nil, err
 	}
 	if n := c.len(); n != rows && n != size {
-		if dropped != nil && n == dropped.Of {
-			return nil, fitted.Invalidf("%s has %d values, and the model has %d rows, because it %s: remove those from the table",
-				name, n, rows, (*model.DroppedRows)(dropped).Note())
-		}
 		return nil, fitted.Invalidf("%s has %d values, and %s has %d rows: want one for each", name, n, e.Site.Name, rows)
 	}
 	values := c.groups()

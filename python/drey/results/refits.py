@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import tempfile
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
@@ -131,7 +132,8 @@ class _Refits:
             cluster: As for `loo`.
         """
         options = {"folds": folds, "by": by, "time": time, "initial": initial, "seed": seed}
-        return self._cross_validate("kfold", data=_column(data, by or time), site=site, cluster=cluster, **options)
+        columns = _columns(data, by or time, [self])
+        return self._cross_validate("kfold", data=columns, site=site, cluster=cluster, **options)
 
     @briefly
     def calibrate(
@@ -233,7 +235,7 @@ def compare(
         raise InputError("compare: two of the posteriors are the same run")
     *others, last = names
     options = {"refit": refit, "folds": folds, "by": by, "time": time, "initial": initial, "seed": seed}
-    options |= {"subsample": subsample, "data": _column(data, by or time), "json": True}
+    options |= {"subsample": subsample, "data": _columns(data, by or time, posteriors.values()), "json": True}
     with tempfile.TemporaryDirectory(prefix="drey-") as scratch:
         arguments = flags.arguments({**options, "site": _names(site), "cluster": cluster}, scratch, "compare")
         try:
@@ -257,12 +259,24 @@ def _directory(post: Any, name: str) -> str:
     return os.path.abspath(post._run_directory())
 
 
-def _column(data: Any, name: str | None) -> Any:
-    """Returns only the named column of a table, whose other columns may be large or of any type."""
-    if tables.is_streamed(data):  # of which the program keeps only that column
+def _columns(data: Any, name: str | None, posteriors: Iterable[Any]) -> Any:
+    """Returns the named column of a table, and those that show which rows the fits have dropped.
+
+    The others may be large or of any type.
+    """
+    if tables.is_streamed(data):
         return data
     columns = files.columns(data)
-    return {name: columns[name]} if isinstance(columns, Mapping) and name in columns else data
+    if not isinstance(columns, Mapping) or name not in columns:
+        return data
+    dropped = [post.run["dropped_rows"] for post in posteriors if "dropped_rows" in post.run]
+    gaps = {_normalised(column) for rows in dropped for column in rows["columns"]}
+    return {key: columns[key] for key in columns if key == name or _normalised(str(key)) in gaps}
+
+
+def _normalised(name: str) -> str:
+    """Returns a column's name as formulas compare it: without case and word separators."""
+    return re.sub("[ _.-]", "", name.lower())
 
 
 def _without_suffix(keys: Mapping[str, Any]) -> dict[str, Any]:

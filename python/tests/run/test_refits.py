@@ -1,5 +1,7 @@
 """Cross-validation by refits agrees with the closed form, and calibration tells a right model from a wrong one."""
 
+import warnings
+
 import numpy as np
 import pytest
 
@@ -44,6 +46,15 @@ def test_kfold(right):
     assert list(future.pointwise.elpd) == pytest.approx(exact(lambda i: np.arange(6) < i)[4:], abs=TOLERANCE)
     with pytest.raises(drey.InputError, match="only 6 observations"):
         right.kfold(7)
+
+
+def test_kfold_after_dropped_rows():
+    table = pd.DataFrame({"y": Y, "Body Mass": [1, np.nan, 2, 3, 4, 5], "g": GROUPS})
+    with warnings.catch_warnings():
+        warnings.simplefilter("ignore")  # a row is dropped, and five say little
+        post = drey.sample("y ~ body_mass", data=table, chains=1, draws=200, seed=1, progress=False)
+        result = post.kfold(by="g", data=table.assign(other=object()))
+    assert list(result.pointwise.fold) == [0, 1, 2, 1, 2]
 
 
 @pytest.mark.filterwarnings("ignore::drey.warnings.LOOWarning")
