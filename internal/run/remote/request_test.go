@@ -3,6 +3,7 @@ package remote
 import (
 	"context"
 	"errors"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -68,4 +69,36 @@ func TestTwoClientsAfterPause(t *testing.T) {
 			t.Errorf("overtaken: %v; the run has ended with %+v, %v", overtaken, last, err)
 		}
 	})
+}
+
+// TestStopWhilePaused: a client that attaches does not continue what a user has stopped during a pause, but Resume does.
+func TestStopWhilePaused(t *testing.T) {
+	for _, planned := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			ctx, c := t.Context(), startCluster(t, nil)
+			request := task.Request{Pause: task.MinPause, Args: task.Encoded{Body: []byte("{}")}, Lease: prepared.DefaultClusterOptions().Lease}
+			var id transport.RunID
+			var err error
+			if planned {
+				id = c.plannedByOwner(request)
+			} else if id, _, err = c.conn.SubmitRequest(ctx, request); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(2 * task.MinPause)
+			if s := must(c.conn.Status(ctx, id)); s.State != transport.Stopped {
+				t.Fatalf("planned %t: the run has not paused: %+v", planned, s)
+			}
+			if err := c.conn.Stop(ctx, id, "stopped by a user", false); err != nil {
+				t.Fatalf("planned %t: %v", planned, err)
+			}
+			continued := must(c.conn.Attach(ctx, id))
+			if s := must(c.conn.Status(ctx, id)); continued || s.State != transport.Stopped || strings.Contains(s.Notice, "paused") {
+				t.Errorf("planned %t: continued %t, status %+v", planned, continued, s)
+			}
+			must(0, c.conn.Resume(ctx, id, 0))
+			if s := must(c.conn.Status(ctx, id)); s.State.Ended() {
+				t.Errorf("planned %t: after Resume the status is %+v", planned, s)
+			}
+		})
+	}
 }

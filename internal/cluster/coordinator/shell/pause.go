@@ -14,18 +14,36 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// The first halves of the IDs of the leader's own commands to stop. Those of users are digests.
+// The first halves of the IDs of the leader's own commands. Those of users are digests.
 const (
-	pauseMark  = "detached"
-	orphanMark = "orphaned" // a job whose planner has ended
+	pauseMark   = "detached"
+	unpauseMark = "unpaused" // the Resume before a user's Stop
+	orphanMark  = "orphaned" // a job whose planner has ended
 )
+
+// ownCommandID returns the ID of the leader's next command for a run.
+func (r *leaderTerm) ownCommandID(run transport.RunID, mark string) coordinator.CommandID {
+	var earlier int
+	r.view(func(m *coordinator.Machine) { earlier = len(m.Controls(coordinator.RunID(run))) })
+	return coordinator.CommandID(binary.LittleEndian.AppendUint64([]byte(mark), uint64(earlier)))
+}
 
 // ownStop returns the leader's command to stop a run now.
 func (r *leaderTerm) ownStop(run transport.RunID, mark string) *coordinator.Stop {
-	var earlier int
-	r.view(func(m *coordinator.Machine) { earlier = len(m.Controls(coordinator.RunID(run))) })
-	id := binary.LittleEndian.AppendUint64([]byte(mark), uint64(earlier))
-	return &coordinator.Stop{ID: coordinator.CommandID(id), Run: coordinator.RunID(run), At: coordinator.AtOnce}
+	return &coordinator.Stop{ID: r.ownCommandID(run, mark), Run: coordinator.RunID(run), At: coordinator.AtOnce}
+}
+
+// stopPaused replaces a pause by a user's Stop, which no client resumes by attaching. The state machine stops only what is
+// running, so the run is resumed first. If the leader fails in between, the user's command is repeated, or the run pauses again.
+func (r *leaderTerm) stopPaused(ctx context.Context, run transport.RunID, m *transport.Stop) (transport.Message, error) {
+	resume := &coordinator.Resume{ID: r.ownCommandID(run, unpauseMark), Run: coordinator.RunID(run)}
+	r.view(func(machine *coordinator.Machine) { resume.Allowed = machine.MillisLeft(resume.Run) })
+	out, err := r.proposer.apply(ctx, resume)
+	r.perform(ctx, out.Actions)
+	if err != nil || out.Code != coordinator.OK {
+		return done(out, err, run)
+	}
+	return r.control(ctx, run, m.Reason, m.Command, &coordinator.Stop{ID: commandID(m.Command), Run: resume.Run, At: coordinator.AtOnce})
 }
 
 // isPaused reports whether a run is stopped because no client was attached.

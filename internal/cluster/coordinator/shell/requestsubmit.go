@@ -173,8 +173,11 @@ func requireRun(q userRequest) error {
 	return transport.Errorf(transport.Invalid, "", "run %s has no draws: its plan failed (drey watch says why, and drey resume tries again)", q.id)
 }
 
-// stopRequest stops a plan that has submitted no run, or the review of a run that has ended.
+// stopRequest stops a plan that has submitted no run, a paused run, or the review of a run that has ended.
 func (r *leaderTerm) stopRequest(ctx context.Context, q userRequest, m *transport.Stop) (transport.Message, error) {
+	if q.paused && !r.wasApplied(q.subject().id, m.Command) {
+		return r.stopPaused(ctx, q.subject().id, m)
+	}
 	job := q.plan
 	if q.run.exists() {
 		i := slices.IndexFunc(q.reviews, member.isRunning)
