@@ -105,7 +105,8 @@ func mayBeUniform(s *model.SiteInfo) bool {
 func (k *priorChecker) checkSiteBounds(s *model.SiteInfo, logPrior []float64, found *findings) error {
 	lower, upper := boundsOf(s)
 	bounds := slices.DeleteFunc([]float64{lower, upper}, func(b float64) bool {
-		return math.IsInf(b, 0) || logPrior != nil && slices.Contains(naturalLimits, b)
+		mayBoundScale := b > 0 && lower >= 0 && !math.IsInf(upper, 0)
+		return math.IsInf(b, 0) || (logPrior != nil && slices.Contains(naturalLimits, b) && !mayBoundScale)
 	})
 	if k.priorOf(s.Name) < 0 && s.Distribution != "Uniform" {
 		found.skip(ReasonNotTopLevel, s.Name)
@@ -120,9 +121,20 @@ func (k *priorChecker) checkSiteBounds(s *model.SiteInfo, logPrior []float64, fo
 	if err != nil {
 		return err
 	}
+	probed := false // one element decides for all, since each probe compiles the likelihood
+	isScale := false
 	for j, x := range values {
 		for _, bound := range bounds {
 			e := edgeOf(x, bound, upper-lower)
+			if e.piled && e.natural && bound > nearLimit {
+				if !probed {
+					if isScale, err = k.isStandardDeviation(s, elements[j]); err != nil {
+						return err
+					}
+					probed = true
+				}
+				e.natural = !isScale // whose only natural limit is 0
+			}
 			if e.piled && !e.natural && diag.ESSMean([][]float64{x}) >= fewestEffective && !k.isExtremeOfData(bound) {
 				if own, err := k.priorPiles(s.Name, elements[j], bound, logPrior); err != nil {
 					return err

@@ -54,8 +54,14 @@ func TestGrossConflicts(t *testing.T) {
 			outlier := g.Sample("outlier", dist.Bernoulli(0.05)).Float()
 			g.Observe("y", dist.Normal(mu, outlier.Add(1).Mul(sigma)), d.Y)
 		}, temperatures, "mu", store.ConflictAtOptimum, 37},
-		"an upper bound": {sample(wideNormal, uniform(0, 10)), normalScores(12, 0, 50), "sigma", store.ConflictAtBound, 10},
-		"a lower bound":  {sample(uniform(37.1, 45), halfCauchy), temperatures, "mu", store.ConflictAtBound, 37.1},
+		"an upper bound":               {sample(wideNormal, uniform(0, 10)), normalScores(12, 0, 50), "sigma", store.ConflictAtBound, 10},
+		"a lower bound":                {sample(uniform(37.1, 45), halfCauchy), temperatures, "mu", store.ConflictAtBound, 37.1},
+		"a standard deviation below 1": {sample(wideNormal, uniform(0, 1)), normalScores(12, 0, 5), "sigma", store.ConflictAtBound, 1},
+		"a standard deviation above 1": {sample(wideNormal, uniform(1, 10)), normalScores(12, 0, 0.3), "sigma", store.ConflictAtBound, 1},
+		"non-centred effects below 1": {func(c *model.Context, d outcomes) {
+			tau, g := c.Sample("tau", dist.Uniform(0, 1)), c.Plate("group", d.Y.Dim(0))
+			g.Observe("y", dist.Normal(g.Sample("z", standardNormal()).Mul(tau), 1), d.Y)
+		}, normalScores(20, 0, 4), "tau", store.ConflictAtBound, 1},
 	} {
 		got := priorCheck(t, checkConfig(), modelOf(t, c.fn, c.y))
 		if !got.Checked || len(got.Conflicts) != 1 {
@@ -95,6 +101,22 @@ func TestNoGrossConflict(t *testing.T) {
 		"a probability near 1": {func(c *model.Context, d outcomes) {
 			c.Observe("y", dist.Bernoulli(c.Sample("p", dist.Uniform(0, 1))), d.Y)
 		}, slices.Repeat([]float64{1}, 50), map[string]string{"p": loo.ReasonNaturalLimit}},
+		"a probability of marginalised classes": {func(c *model.Context, d outcomes) {
+			p, g := c.Sample("p", dist.Uniform(0, 1)), c.Plate("row", d.Y.Dim(0))
+			g.Observe("y", dist.Normal(g.Sample("class", dist.Bernoulli(p)).Float().Mul(5), 1), d.Y)
+		}, normalScores(30, 5, 1), map[string]string{"p": loo.ReasonNaturalLimit}},
+		"a probability that thins a rate": {func(c *model.Context, d outcomes) {
+			c.Observe("y", dist.Poisson(c.Sample("p", dist.Uniform(0, 1)).Mul(3)), d.Y)
+		}, slices.Repeat([]float64{3, 5}, 20), map[string]string{"p": loo.ReasonNaturalLimit}},
+		"a probability that divides a rate": {func(c *model.Context, d outcomes) {
+			c.Observe("y", dist.Poisson(tensor.Div(5.0, c.Sample("p", dist.Uniform(0, 1)))), d.Y)
+		}, slices.Repeat([]float64{3, 5}, 20), map[string]string{"p": loo.ReasonNaturalLimit}},
+		"a correlation near 1": {func(c *model.Context, d outcomes) {
+			rho, g := c.Sample("rho", dist.Uniform(0, 1)), c.Plate("pair", d.Y.Dim(0))
+			rest := tensor.Sub(1.0, rho.Square()).Sqrt()
+			second := g.Sample("z", standardNormal()).Mul(rest).Add(d.Y.Mul(rho))
+			g.Observe("y", dist.Normal(second, 0.5), d.Y)
+		}, normalScores(40, 0, 1), map[string]string{"rho": loo.ReasonNaturalLimit, "z": loo.ReasonNotTopLevel}},
 		"a prior that is itself piled at its bound": {func(c *model.Context, d outcomes) {
 			c.Observe("y", dist.Normal(c.Sample("mu", dist.Pareto(5, 10)), 10), d.Y)
 		}, []float64{4, 7}, nil},
