@@ -47,6 +47,9 @@ type Options struct {
 	AllRows bool
 	// Starts are the user's initial positions, unconstrained; nil if there are none.
 	Starts [][]float64
+	// Redrawn are Starts for other random numbers, so they differ in the elements that the user has not given. It may be nil
+	// if all are given, or if the structure has no Coordinates.
+	Redrawn [][]float64
 	// First is a mode of all rows that is known already, or nil. The search then starts there.
 	First *Guess
 	// Sites are those that the run stores. Modes are described by them.
@@ -81,7 +84,7 @@ func Run(ctx context.Context, target Target, o Options) (*Audit, error) {
 }
 
 func (a *Audit) run() error {
-	given, err := a.target.toStructure(distinct(a.options.Starts))
+	given, err := a.target.startsToStructure(distinct(a.options.Starts), a.options.isGiven)
 	if err != nil {
 		return err
 	}
@@ -90,7 +93,7 @@ func (a *Audit) run() error {
 			return err
 		}
 	}
-	if a.options.First != nil && a.target.Structure.Coordinates == nil { // those of a series have no inverse
+	if a.options.First != nil && a.target.Structure.Coordinates == nil { // its standard deviations are the position's
 		return a.runFromFirst(given)
 	}
 	return a.runFromOrigin(given)

@@ -5,7 +5,7 @@ import "context"
 // For the tests of package audit_test, which is external because its models import this one.
 var (
 	Near        = near
-	ToStructure = Target.toStructure
+	ToStructure = Target.startsToStructure
 )
 
 // FirstMode returns the mode to which the origin leads, as a guess.

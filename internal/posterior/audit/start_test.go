@@ -64,11 +64,14 @@ func TestUserStartWithManyFactors(t *testing.T) {
 	}
 }
 
-// TestUserStartInOtherCoordinates: the steps of a walk are no start for its states.
+// TestUserStartInOtherCoordinates: the steps of a walk add up to its states, unless they are random.
 func TestUserStartInOtherCoordinates(t *testing.T) {
 	run, s := testmodels.RandomWalk(t)
-	points, err := audit.ToStructure(testmodels.Target(run, s), [][]float64{slices.Repeat([]float64{3}, 1+testmodels.WalkSteps)})
-	if err != nil || points[0][0] != 3 || points[0][testmodels.WalkSteps] != 0 {
-		t.Errorf("got %v: %v", points, err)
+	starts := [][]float64{slices.Repeat([]float64{3}, 1+testmodels.WalkSteps)}
+	for given, last := range map[bool]float64{true: 3 * testmodels.WalkSteps, false: 0} {
+		points, err := audit.ToStructure(testmodels.Target(run, s), starts, func(int) bool { return given })
+		if err != nil || points[0][0] != 3 || points[0][testmodels.WalkSteps] != last {
+			t.Errorf("given %t: got %v: %v", given, points, err)
+		}
 	}
 }

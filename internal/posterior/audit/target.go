@@ -6,6 +6,7 @@ import (
 	"iter"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/numeric/vec"
 	"github.com/drey-sampler/drey/internal/posterior/marginal"
 	"github.com/drey-sampler/drey/internal/posterior/structure"
@@ -83,25 +84,52 @@ func (t Target) toPositions(points [][]float64) (positions [][]float64, err erro
 	return positions, nil
 }
 
-// toStructure converts positions to the coordinates of the structure. These have no inverse, so the elements that they
-// change, such as the states of a series, become 0. A search fits them given the others.
-func (t Target) toStructure(positions [][]float64) (points [][]float64, _ error) {
+// toStructure converts positions to the coordinates of the structure, without the cost of their inverse. The elements that
+// they change, such as the states of a series, become 0. A search fits them given the others.
+func (t Target) toStructure(positions [][]float64) ([][]float64, error) {
+	return t.startsToStructure(positions, func(int) bool { return false })
+}
+
+// startsToStructure is toStructure, but converts the elements that the user has given. The others are random, and random steps
+// would add up to a wild path.
+func (t Target) startsToStructure(positions [][]float64, isGiven func(element int) bool) (points [][]float64, _ error) {
 	if t.Structure.Coordinates == nil || len(positions) == 0 {
 		return positions, nil
 	}
 	probe := stream(0, 0, 0).Normals(t.Run.Manifest.Dimension)
-	changed, err := t.toPositions([][]float64{probe})
+	mapped, err := t.toPositions([][]float64{probe})
 	if err != nil {
 		return nil, err
 	}
+	var changed []int
+	for i := range probe {
+		if mapped[0][i] != probe[i] {
+			changed = append(changed, i)
+		}
+	}
+	if slices.ContainsFunc(changed, isGiven) {
+		if positions, err = t.Structure.Invert(positions); err != nil {
+			return nil, err
+		}
+	}
 	for _, position := range positions {
 		point := slices.Clone(position)
-		for i := range point {
-			if changed[0][i] != probe[i] {
+		for _, i := range changed {
+			if !isGiven(i) || !numeric.IsFinite(point[i]) {
 				point[i] = 0
 			}
 		}
 		points = append(points, point)
 	}
 	return points, nil
+}
+
+// isGiven reports whether the user has chosen an element of the position for some chain, as opposed to leaving it to chance.
+func (o *Options) isGiven(element int) bool {
+	for k, start := range o.Starts {
+		if o.Redrawn == nil || start[element] == o.Redrawn[k][element] {
+			return true
+		}
+	}
+	return false
 }

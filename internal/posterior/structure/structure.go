@@ -16,6 +16,8 @@ import (
 type Structure struct {
 	// Coordinates: (v f[D], columns…) → (position f[D], log|det ∂position/∂v| f[]). It is nil if v is the position.
 	Coordinates *tensor.Func
+	// Invert converts positions to v. It takes about as long as Analyse, and is nil if Coordinates is.
+	Invert func(positions [][]float64) ([][]float64, error)
 	// Density: (v f[D], columns…) → the log density of v, Jacobian included. It is nil if Coordinates is.
 	Density *tensor.Func
 	Global  []int32      // coefficients, scales and correlations: elements of v, ascending
@@ -101,6 +103,9 @@ func sparsified(density *tensor.Func, columns []dataset.Column, m *bundle.Manife
 		return nil, err
 	}
 	s.Coordinates, s.Density = forward, rewritten
+	s.Invert = func(positions [][]float64) ([][]float64, error) {
+		return coordinates.Invert(density, data, m, positions)
+	}
 	return s, nil
 }
 

@@ -117,8 +117,13 @@ func (e *Explorer) runAudit() error {
 	if o.Engine, err = e.watched(engines.Modes, d.Run); err != nil {
 		return err
 	}
-	if o.Starts, err = e.Positions(); err != nil {
+	if o.Starts, err = e.Positions(0); err != nil {
 		return err
+	}
+	if e.structure.Coordinates != nil {
+		if o.Redrawn, err = e.Positions(1); err != nil {
+			return err
+		}
 	}
 	o.First = e.findLevels(d, o.Starts)
 	e.Audit, err = audit.Run(e.Given.Context, audit.Target{Density: d, Structure: e.Structure, Cut: e.cut}, o)

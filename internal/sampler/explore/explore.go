@@ -27,10 +27,10 @@ type Target struct {
 	Engines engines.Set
 	Threads int // that this process may use
 
-	Posterior    func() (*density.Density, error) // exact, in f64
-	HasPosterior bool                             // otherwise the model is of a kind for which Posterior always fails
-	Positions    func() ([][]float64, error)      // the user's initial values on unconstrained space, or nil
-	InChains     func() (*model.Reduced, error)   // the density that chains evaluate if they hold the rows
+	Posterior    func() (*density.Density, error)          // exact, in f64
+	HasPosterior bool                                      // otherwise the model is of a kind for which Posterior always fails
+	Positions    func(attempt uint32) ([][]float64, error) // the user's initial values, unconstrained, or nil
+	InChains     func() (*model.Reduced, error)            // the density that chains evaluate if they hold the rows
 	// Separated returns the model without its rows, and their table, which is nil if they are in memory.
 	Separated func() (*model.Reduced, shards.Table, error)
 }

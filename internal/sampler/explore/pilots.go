@@ -39,7 +39,7 @@ func (e *Explorer) firstStarts(o *transportmap.Options, fit *plan.MapFit) (err e
 			return err
 		}
 	}
-	o.Starts, err = e.Positions()
+	o.Starts, err = e.Positions(0)
 	return err
 }
 

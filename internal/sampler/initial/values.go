@@ -121,10 +121,11 @@ func Starts(m modeldata.Model, b *model.Bundle, cfg plan.Config, s Values) ([]ch
 	return out, nil
 }
 
-// Positions returns the first attempt of each start on unconstrained space.
-func Positions(starts []chain.Start, seed uint64, columns []model.Column) (positions [][]float64, _ error) {
+// Positions returns one attempt of each start on unconstrained space. The attempts differ in the values that are not given.
+func Positions(starts []chain.Start, seed uint64, attempt uint32, columns []model.Column) (positions [][]float64, _ error) {
 	for i, start := range starts {
-		key := [][]byte{binary.LittleEndian.AppendUint64(nil, seed), binary.LittleEndian.AppendUint32(nil, uint32(i)), make([]byte, 4)}
+		key := [][]byte{binary.LittleEndian.AppendUint64(nil, seed), binary.LittleEndian.AppendUint32(nil, uint32(i)),
+			binary.LittleEndian.AppendUint32(nil, attempt)}
 		out, err := evaluate(start.Init, slices.Concat(key, start.Given), columns)
 		if err != nil {
 			return nil, err

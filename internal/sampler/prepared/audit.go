@@ -31,8 +31,8 @@ func (b *builder) openExplorer() {
 	}, &b.Plan, &b.facts)
 }
 
-// givenPositions returns the initial positions that the user has asked for, if any.
-func (p *Sampler) givenPositions() ([][]float64, error) {
+// givenPositions returns the initial positions that the user has asked for, if any: see initial.Positions.
+func (p *Sampler) givenPositions(attempt uint32) ([][]float64, error) {
 	if !p.given.HasStart() {
 		return nil, nil
 	}
@@ -43,7 +43,7 @@ func (p *Sampler) givenPositions() ([][]float64, error) {
 	if p.Run != nil { // the starts of a finished sampler take its columns
 		columns = p.Run.Columns
 	}
-	return initial.Positions(p.Starts[:min(len(p.Starts), audit.MaxStarts)], *p.given.Seed, columns)
+	return initial.Positions(p.Starts[:min(len(p.Starts), audit.MaxStarts)], *p.given.Seed, attempt, columns)
 }
 
 // SearchModes audits the posterior for a run that reuses this sampler with other data, or another seed and other starts.

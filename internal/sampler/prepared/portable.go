@@ -65,7 +65,7 @@ func (b *builder) portable() *Portable {
 	if !pays || b.posteriorUnavailable() != nil {
 		return nil
 	}
-	positions, err := b.givenPositions()
+	positions, err := b.givenPositions(0)
 	if err != nil { // the audit reports it
 		return nil
 	}

@@ -51,7 +51,7 @@ func TestInitialValuesStartTheSearch(t *testing.T) {
 	m, cfg := localLevel(t, 60), plan.DefaultConfig()
 	cfg.Chains, cfg.Init.Text = 2, []byte(`[{"scale": 0.5}, {"scale": 2, "x": `+strings.Replace(fmt.Sprint(make([]int, 60)), " ", ",", 59)+`}]`)
 	p := mustPlan(t, cfg, m)
-	positions, err := mustCompile(t, cfg, m).givenPositions()
+	positions, err := mustCompile(t, cfg, m).givenPositions(0)
 	if err != nil || !p.UsesMap || math.Abs(positions[0][0]-math.Log(0.5)) > 1e-12 || positions[1][60] != 0 {
 		t.Fatalf("%s; the searches start at %.2f: %v", p.Record().Summary, positions, err)
 	}

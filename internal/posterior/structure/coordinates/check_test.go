@@ -68,13 +68,17 @@ func (p problem) randomPoint(seed uint64) []float64 {
 	return v
 }
 
-// check compares the log determinant with that of a finite-difference Jacobian, and rewritten with its definition.
+// check compares the log determinant with that of a finite-difference Jacobian, and rewritten and inverse with their definitions.
 func (p problem) check(t *testing.T, c *change) {
 	t.Helper()
 	s := p.search()
 	for seed := range uint64(2) {
 		v := p.randomPoint(seed)
 		mapped := p.evaluate(s, c.forward, v)
+		near := func(a, b float64) bool { return math.Abs(a-b) < 1e-6 } // the recurrence accumulates rounding errors
+		if back := c.inverse(mapped[0]); !slices.EqualFunc(back, v, near) {
+			t.Errorf("the inverse gives %v, want %v", back, v)
+		}
 		jacobian := make([][]float64, len(v))
 		for i := range v {
 			const h = 1e-6

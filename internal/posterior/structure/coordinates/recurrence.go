@@ -227,7 +227,7 @@ func (p *pivoter) change(found []*recurrence) *change {
 		out := tensor.CopyRegion(p.f.Body, c.env, withPosition(e.gather(p.position), args), rule)
 		return []tensor.Value{out[0].Add(logDet(e))}
 	})
-	return &change{forward, rewritten}
+	return &change{forward, rewritten, p.inverse}
 }
 
 // distinctScales returns the scales of the pivots and how often each occurs, so that a shared one costs one logarithm.

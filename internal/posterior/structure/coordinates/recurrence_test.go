@@ -305,7 +305,13 @@ func TestSparsify(t *testing.T) {
 	if forward == nil {
 		t.Fatalf("no change of variables: %v", err)
 	}
-	p.check(t, &change{forward, rewritten})
+	p.check(t, &change{forward, rewritten, func(position []float64) []float64 {
+		points, err := Invert(p.density, p.data, p.manifest, [][]float64{position})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return points[0]
+	}})
 	if before, after := p.neighbours(t, p.density, 2), p.neighbours(t, rewritten, 2); before != 39 || after != 2 {
 		t.Errorf("%d neighbours in the Hessian become %d, want 39 and 2", before, after)
 	}

@@ -51,8 +51,11 @@ func Sparsify(density *tensor.Func, data func(param int) *tensor.Array, m *bundl
 	return c.forward, c.rewritten, nil
 }
 
-// change is a change of variables, as the two programs that Sparsify returns.
-type change struct{ forward, rewritten *tensor.Func }
+// change is a change of variables.
+type change struct {
+	forward, rewritten *tensor.Func // as Sparsify returns them
+	inverse            func(position []float64) (v []float64)
+}
 
 // search holds what all passes share.
 type search struct {
@@ -111,7 +114,8 @@ func compose(outer, inner *change) *change {
 		second := outer.forward.ApplyWith(nil, withPosition(first[0], args)...)
 		return []tensor.Value{second[0], first[1].Add(second[1])}
 	})
-	return &change{forward, inner.rewritten}
+	inverse := func(position []float64) []float64 { return inner.inverse(outer.inverse(position)) }
+	return &change{forward, inner.rewritten, inverse}
 }
 
 // trace returns a simplified program with the parameters of like. It panics on an error, which Sparsify returns.

@@ -295,5 +295,12 @@ func (p *program) householder(found []*zeroSum) *change {
 		}
 		return []tensor.Value{p.f.ApplyWith(rule, withPosition(assemble(vectors, at), args)...)[0].Add(logDet)}
 	})
-	return &change{forward, rewritten}
+	inverse := func(position []float64) []float64 {
+		v := slices.Clone(position)
+		for _, z := range found {
+			z.invert(v)
+		}
+		return v
+	}
+	return &change{forward, rewritten, inverse}
 }
