@@ -66,6 +66,7 @@ import (
 //go:embed internal/rows/coreset/*[^s]t.go internal/rows/coreset/*[^t].go
 //go:embed internal/rows/pass/*[^t].go
 //go:embed internal/rows/rowprogram/*[^t].go
+//go:embed internal/rows/team/*[^t].go
 //go:embed internal/rows/totals/*[^t].go
 //go:embed internal/run/local/*[^s]t.go internal/run/local/*[^t].go
 //go:embed internal/sampler/autoengine/*[^t].go

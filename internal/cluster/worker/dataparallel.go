@@ -14,6 +14,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/rows/pass"
+	"github.com/drey-sampler/drey/internal/rows/team"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -23,7 +24,7 @@ type sharing struct {
 	w        *worker
 	run      *run
 	grant    *transport.Grant // peers need its manifest
-	rows     *pass.Team
+	rows     *team.Team
 	sums     *pass.Holder  // the chains' pass over rows; nil for a job
 	openTime time.Duration // that this worker took to open the run
 	owned    atomic.Int64  // shards in this worker's part
@@ -101,7 +102,7 @@ func (w *worker) share(r *run, g *transport.Grant) (*sharing, error) {
 
 // workAlone lets passes proceed without peers.
 func (s *sharing) workAlone() {
-	s.rows.Use([]pass.Member{{Weight: 1, Threads: s.w.cfg.Slots}})
+	s.rows.Use([]team.Member{{Weight: 1, Threads: s.w.cfg.Slots}})
 	s.begun.Store(true)
 }
 
@@ -109,7 +110,7 @@ func (s *sharing) workAlone() {
 func (s *sharing) open(threads int) error {
 	lost := func(p task.Caller, err error) { s.skipPeer(p.(peer).name, err) }
 	if s.run.isJob() {
-		s.rows = pass.NewTeam(s.run.rows, threads, lost)
+		s.rows = team.New(s.run.rows, threads, lost)
 		return nil
 	}
 	j := s.run.job
@@ -118,7 +119,7 @@ func (s *sharing) open(threads int) error {
 		return err
 	}
 	s.sums = own
-	s.rows = pass.Share(own, lost)
+	s.rows = team.Share(own, lost)
 	if j.Config.Rows != nil { // without a lease its shards would never be assigned
 		s.rows.Wanted = s.isLeased
 	}

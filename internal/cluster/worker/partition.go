@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/rows/pass"
+	"github.com/drey-sampler/drey/internal/rows/team"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -119,11 +120,11 @@ func weightOf(list *transport.SharerList, i int) int {
 	return max(1, int(list.Workers[i].Slots))
 }
 
-// team returns a division as package pass takes it.
-func (s *sharing) team(members []member) []pass.Member {
-	out := make([]pass.Member, len(members))
+// team returns a division as package team takes it.
+func (s *sharing) team(members []member) []team.Member {
+	out := make([]team.Member, len(members))
 	for i, m := range members {
-		out[i] = pass.Member{Weight: m.weight, Threads: m.slots}
+		out[i] = team.Member{Weight: m.weight, Threads: m.slots}
 		if m.name != s.w.cfg.Name {
 			out[i].Peer = s.peer(m.name)
 		}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/rows/pass"
+	"github.com/drey-sampler/drey/internal/rows/team"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -49,7 +50,7 @@ func (s *sharing) scheduleTrials(ctx context.Context, list *transport.SharerList
 
 // trialRange returns the range that a listed worker would own if all were at full speed.
 func (s *sharing) trialRange(list *transport.SharerList, i int) pass.Range {
-	members := make([]pass.Member, len(list.Workers))
+	members := make([]team.Member, len(list.Workers))
 	for k, x := range list.Workers {
 		members[k].Weight = max(1, int(x.Slots))
 	}

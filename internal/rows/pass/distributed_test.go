@@ -3,8 +3,6 @@ package pass_test
 import (
 	"context"
 	"errors"
-	"math"
-	"math/rand/v2"
 	"reflect"
 	"slices"
 	"sync/atomic"
@@ -16,6 +14,7 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/rows/pass"
+	"github.com/drey-sampler/drey/internal/rows/team"
 )
 
 func must[T any](x T, err error) T {
@@ -27,7 +26,7 @@ func must[T any](x T, err error) T {
 
 // machine is a member of a team, with a cache of its own.
 type machine struct {
-	*pass.Team
+	*team.Team
 	cache  *shards.Cached
 	calls  atomic.Int64
 	diesAt int64        // the first call whose reply is lost; 0 for none
@@ -43,17 +42,17 @@ func (m *machine) Call(ctx context.Context, request []byte) ([]byte, error) {
 	return reply, err
 }
 
-// team returns machines with the given weights, of which the first makes the passes, and the count of lost peers.
-func team(t *testing.T, origin shards.Table, weights ...int) ([]*machine, *atomic.Int64) {
+// newTeam returns machines with the given weights, of which the first makes the passes, and the count of lost peers.
+func newTeam(t *testing.T, origin shards.Table, weights ...int) ([]*machine, *atomic.Int64) {
 	var machines []*machine
-	var members []pass.Member
+	var members []team.Member
 	lost := new(atomic.Int64)
 	for _, w := range weights {
 		m := &machine{cache: must(shards.Cache(origin, t.TempDir()))}
-		m.Team = pass.NewTeam(m.cache, w, func(task.Caller, error) { lost.Add(1) })
+		m.Team = team.New(m.cache, w, func(task.Caller, error) { lost.Add(1) })
 		t.Cleanup(func() { must(0, errors.Join(m.Free(), m.cache.Close())) })
 		machines = append(machines, m)
-		members = append(members, pass.Member{Peer: m, Weight: w, Threads: w})
+		members = append(members, team.Member{Peer: m, Weight: w, Threads: w})
 	}
 	members[0].Peer = nil
 	machines[0].Use(members)
@@ -102,11 +101,11 @@ func TestParallelTeamsHaveTheSameBits(t *testing.T) {
 		origin := table(t, columns)
 		want := everyPass(t, origin)
 		for _, weights := range [][]int{{1}, {1, 1, 1}, {3, 1, 2, 1}} {
-			machines, lost := team(t, origin, weights...)
+			machines, lost := newTeam(t, origin, weights...)
 			if got := everyPass(t, machines[0].Team); !reflect.DeepEqual(got, want) || lost.Load() > 0 {
 				t.Errorf("%d shards, weights %v: %d peers lost; got %v, want %v", count, weights, lost.Load(), got, want)
 			}
-			for i, r := range pass.DivideShards(count, weights) {
+			for i, r := range team.Divide(count, weights) {
 				if n := machines[i].cache.Stored(); n != r.Until-r.From {
 					t.Errorf("%d shards, weights %v: machine %d has %d on its disk, and owns %v", count, weights, i, n, r)
 				}
@@ -122,12 +121,12 @@ func TestPeerKilledInAnyCall(t *testing.T) {
 	origin := table(t, columns)
 	want := everyPass(t, origin)
 	for call := int64(1); ; call++ {
-		machines, lost := team(t, origin, 1, 1, 1)
+		machines, lost := newTeam(t, origin, 1, 1, 1)
 		machines[1].diesAt = call
 		if got := everyPass(t, machines[0].Team); !reflect.DeepEqual(got, want) {
 			t.Errorf("killed in call %d: got %v, want %v", call, got, want)
 		}
-		if n := machines[0].cache.Stored(); n > pass.DivideShards(count, []int{1, 1})[0].Until {
+		if n := machines[0].cache.Stored(); n > team.Divide(count, []int{1, 1})[0].Until {
 			t.Errorf("killed in call %d: the requester has taken over %d shards", call, n)
 		}
 		if lost.Load() == 0 {
@@ -143,10 +142,10 @@ func TestPeerKilledInAnyCall(t *testing.T) {
 func TestUnwantedPass(t *testing.T) {
 	columns, _ := data(5, []float64{0, 0})
 	synctest.Test(t, func(t *testing.T) {
-		team := pass.NewTeam(table(t, columns), 1, nil)
+		own := team.New(table(t, columns), 1, nil)
 		cancelled := time.Now().Add(time.Minute)
-		team.Wanted = func() bool { return time.Now().Before(cancelled) }
-		if err := team.Pick(t.Context(), []int{0}, nil); !errors.Is(err, context.Canceled) || team.Wanted() {
+		own.Wanted = func() bool { return time.Now().Before(cancelled) }
+		if err := own.Pick(t.Context(), []int{0}, nil); !errors.Is(err, context.Canceled) || own.Wanted() {
 			t.Errorf("%v after the cancellation: got %v", time.Since(cancelled), err)
 		}
 	})
@@ -154,7 +153,7 @@ func TestUnwantedPass(t *testing.T) {
 
 func TestErrorInAPeersShard(t *testing.T) {
 	columns, _ := data(3*shards.Size, []float64{0, 0})
-	machines, _ := team(t, table(t, columns), 1, 1, 1)
+	machines, _ := newTeam(t, table(t, columns), 1, 1, 1)
 	_, err := pass.Reduce(t.Context(), machines[0].Team, pass.Options{}, &firstBytes{FailsAt: 2})
 	if err == nil || err.Error() != "an invalid row" {
 		t.Errorf("got %v", err)
@@ -164,7 +163,7 @@ func TestErrorInAPeersShard(t *testing.T) {
 // TestPeersSendSubtrees: a peer with 8 aligned shards sends one sum.
 func TestPeersSendSubtrees(t *testing.T) {
 	columns, _ := data(16*shards.Size, []float64{0, 0})
-	machines, _ := team(t, table(t, columns), 1, 1)
+	machines, _ := newTeam(t, table(t, columns), 1, 1)
 	h := must(pass.Local(wasm.Engine{}, regression(t, shards.Size), machines[0].Team, 1))
 	defer h.Close()
 	must(h.Sums(t.Context(), pass.Gradient, [][]float64{{1, 2}}))
@@ -187,42 +186,18 @@ func TestProgress(t *testing.T) {
 	}
 }
 
-// TestDivide checks that the ranges cover the shards, and follow the weights.
-func TestDivide(t *testing.T) {
-	random := rand.New(rand.NewPCG(1, 2))
-	for range 1000 {
-		count, total := random.IntN(1<<random.IntN(15)), 0
-		weights := make([]int, 1+random.IntN(16))
-		for i := range weights {
-			weights[i] = 1 + random.IntN(8)
-			total += weights[i]
-		}
-		next := 0
-		for i, r := range pass.Divide(count, weights) {
-			fair := float64(count*weights[i]) / float64(total)
-			if r.From != next || math.Abs(float64(r.Until-r.From)-fair) > 1+fair/16 {
-				t.Fatalf("%d shards, weights %v: range %d is %v", count, weights, i, r)
-			}
-			next = r.Until
-		}
-		if next != count {
-			t.Fatalf("%d of %d shards have an owner", next, count)
-		}
-	}
-}
-
 // TestPeerJoinsAPass adds a peer while this machine works alone on the first shards of a pass.
 func TestPeerJoinsAPass(t *testing.T) {
 	const count = 12
 	columns, _ := data(count*shards.Size-5, []float64{0, 0})
 	origin := table(t, columns)
 	want := must(pass.Reduce(t.Context(), origin, pass.Options{}, &firstBytes{FailsAt: -1}))
-	machines, lost := team(t, origin, 1, 1)
+	machines, lost := newTeam(t, origin, 1, 1)
 	own := machines[0]
-	own.Use([]pass.Member{{Weight: 1}})
+	own.Use([]team.Member{{Weight: 1}})
 	own.Before = func(context.Context, int) error {
 		own.Before = nil
-		own.Use([]pass.Member{{Weight: 1}, {Peer: machines[1], Weight: 1}})
+		own.Use([]team.Member{{Weight: 1}, {Peer: machines[1], Weight: 1}})
 		return nil
 	}
 	got := must(pass.Reduce(t.Context(), own.Team, pass.Options{}, &firstBytes{FailsAt: -1}))

@@ -11,12 +11,10 @@ import (
 	"reflect"
 	"runtime"
 	"slices"
-	"sync/atomic"
 
 	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
-	"github.com/drey-sampler/drey/internal/system/scratch"
 )
 
 // A Mapper is a pure function of one shard. It is a pointer to a struct. Both that struct and R must be plain values that
@@ -28,11 +26,11 @@ type Mapper[R any] interface {
 }
 
 // mappers holds a decoder for each registered type, by name.
-var mappers = map[string]func(body []byte, t shards.Table, threads int) (encodingMapper, error){}
+var mappers = map[string]func(body []byte, t shards.Table, threads int) (Mapping, error){}
 
 // Register lets workers apply mappers of m's type for their peers. Call it from an init function.
 func Register[R any](m Mapper[R]) {
-	mappers[typeName(m)] = func(body []byte, t shards.Table, threads int) (encodingMapper, error) {
+	mappers[typeName(m)] = func(body []byte, t shards.Table, threads int) (Mapping, error) {
 		decoded := reflect.New(reflect.TypeOf(m).Elem()).Interface().(Mapper[R])
 		return newMapping(decoded, t, threads), task.Encoded{Body: body}.Decode(decoded)
 	}
@@ -45,8 +43,8 @@ type Options struct {
 	Shards  []int  // the shards to visit, in ascending order; nil for all
 }
 
-// resultsPerThread bounds the results that wait to be folded.
-const resultsPerThread = 4
+// ResultsPerThread bounds the results that wait to be folded.
+const ResultsPerThread = 4
 
 // Fold applies m to the shards of a table, and calls fold with each result, in shard order and on the caller's goroutine.
 func Fold[R any](ctx context.Context, t shards.Table, o Options, m Mapper[R], fold func(shard int, result R) error) (err error) {
@@ -59,8 +57,12 @@ func Fold[R any](ctx context.Context, t shards.Table, o Options, m Mapper[R], fo
 	}
 	progress, end := beginPass(ctx, o.Label, len(list))
 	defer end()
-	if team, ok := t.(*Team); ok {
-		return team.fold(ctx, m, list, progress, func(shard int, text []byte) error {
+	if d, ok := t.(Distributor); ok {
+		f, err := encodeFunction(m)
+		if err != nil {
+			return err
+		}
+		return d.Map(ctx, f, list, &progress.done, func(shard int, text []byte) error {
 			var result R
 			if err := (task.Encoded{Body: text}).Decode(&result); err != nil {
 				return err
@@ -68,10 +70,10 @@ func Fold[R any](ctx context.Context, t shards.Table, o Options, m Mapper[R], fo
 			return fold(shard, result)
 		})
 	}
-	threads := threadsOrAll(o.Threads)
+	threads := cmp.Or(max(0, o.Threads), runtime.GOMAXPROCS(0))
 	local := newMapping(m, t, threads)
 	defer func() { err = cmp.Or(err, local.Close()) }()
-	for some := range slices.Chunk(list, resultsPerThread*threads) {
+	for some := range slices.Chunk(list, ResultsPerThread*threads) {
 		results, err := local.apply(ctx, some)
 		if err != nil {
 			return err
@@ -86,13 +88,6 @@ func Fold[R any](ctx context.Context, t shards.Table, o Options, m Mapper[R], fo
 	return nil
 }
 
-func threadsOrAll(threads int) int {
-	if threads < 1 {
-		return runtime.GOMAXPROCS(0)
-	}
-	return threads
-}
-
 func checkList(list []int, count int) error {
 	for i, shard := range list {
 		if shard < 0 || shard >= count || (i > 0 && shard <= list[i-1]) {
@@ -102,70 +97,9 @@ func checkList(list []int, count int) error {
 	return nil
 }
 
-// fold is Fold with encoded results. Members work on distant shards at the same time, so the results wait in a file.
-func (t *Team) fold(ctx context.Context, mapper any, list []int, progress *meter, fold func(int, []byte) error) (err error) {
-	defer t.time()()
-	f, err := encodeFunction(mapper)
-	if err != nil {
-		return err
-	}
-	dir, err := scratch.Dir()
-	if err != nil {
-		return t.report(err)
-	}
-	spool, err := scratch.Create(dir)
-	if err != nil {
-		return t.report(err)
-	}
-	defer func() { err = cmp.Or(err, spool.Close()) }()
-	ctx, fail := context.WithCancelCause(ctx)
-	defer fail(nil)
-	if len(list) == t.Count() {
-		t.latest.Store(new(t.repetitionOf(f)))
-	}
-	var end atomic.Int64
-	extents := make([]struct{ offset, size int64 }, t.Count())
-	err = t.scatter(ctx, list, resultsPerThread, func(ctx context.Context, x assignment) error {
-		r, err := t.ask(ctx, x.peer, request{Kind: mapShards, List: x.shards, Function: *f})
-		if err != nil || len(r.Results) != len(x.shards) {
-			return cmp.Or(err, task.ErrMalformed)
-		}
-		for i, text := range r.Results {
-			e := &extents[x.shards[i]]
-			e.size = int64(len(text))
-			e.offset = end.Add(e.size) - e.size
-			if _, err := spool.WriteAt(text, e.offset); err != nil {
-				fail(t.report(err)) // it is this machine's error, even with a peer's results
-				return err
-			}
-		}
-		progress.done.Add(int64(len(x.shards)))
-		return nil
-	})
-	for i := 0; i < len(list) && err == nil; i++ {
-		e := extents[list[i]]
-		text := make([]byte, e.size)
-		if _, err = spool.ReadAt(text, e.offset); t.report(err) == nil {
-			err = fold(list[i], text)
-		}
-	}
-	return err
-}
-
-func (t *Team) repetitionOf(f *function) repetition {
-	return func(ctx context.Context, peer task.Caller, list []int) error {
-		for some := range slices.Chunk(list, resultsPerThread*t.server.threads) {
-			if _, err := t.ask(ctx, peer, request{Kind: mapShards, List: some, Function: *f}); err != nil {
-				return err
-			}
-		}
-		return nil
-	}
-}
-
-// encodingMapper is a mapping of any type.
-type encodingMapper interface {
-	encoded(ctx context.Context, list []int) ([][]byte, error)
+// Mapping is a Mapper of any type that is open on a table.
+type Mapping interface {
+	Encoded(ctx context.Context, list []int) ([][]byte, error) // the result of each listed shard
 	reduce(ctx context.Context, o Options) (any, error)
 	io.Closer
 }
@@ -207,7 +141,7 @@ func (m *mapping[R]) apply(ctx context.Context, list []int) ([]R, error) {
 	})
 }
 
-func (m *mapping[R]) encoded(ctx context.Context, list []int) ([][]byte, error) {
+func (m *mapping[R]) Encoded(ctx context.Context, list []int) ([][]byte, error) {
 	results, err := m.apply(ctx, list)
 	out := make([][]byte, len(results))
 	for i := 0; i < len(results) && err == nil; i++ {

@@ -117,7 +117,7 @@ func TestBitsOfAChain(t *testing.T) {
 	at := randomPositions(13, p.Width())
 	lone := must(pass.Local(wasm.Engine{}, p, origin, 1))
 	defer lone.Close()
-	machines, lost := team(t, origin, 1, 3, 2)
+	machines, lost := newTeam(t, origin, 1, 3, 2)
 	for name, table := range map[string]shards.Table{"three threads": origin, "three machines": machines[0].Team} {
 		h := must(pass.Local(wasm.Engine{}, p, table, 3))
 		for _, order := range allOrders {
@@ -141,7 +141,7 @@ func TestBitsOfAChain(t *testing.T) {
 
 // TestForceHalvesMessages counts the bytes of a peer's reply.
 func TestForceHalvesMessages(t *testing.T) {
-	machines, _ := team(t, newGroupedRows(2*shards.Size).table(t, tensor.F64), 1, 1)
+	machines, _ := newTeam(t, newGroupedRows(2*shards.Size).table(t, tensor.F64), 1, 1)
 	h := must(pass.Local(wasm.Engine{}, multilevel(tensor.F64), machines[0].Team, 1))
 	defer h.Close()
 	at := randomPositions(8, groupLevels+1)
@@ -211,21 +211,12 @@ func TestForceKeepsDataAndGuards(t *testing.T) {
 	}
 }
 
-// TestDivideShards: shares cover the table with whole leaves, of which large tables have enough for many machines.
-func TestDivideShards(t *testing.T) {
+// TestManyLeaves: large tables have enough leaves for many machines.
+func TestManyLeaves(t *testing.T) {
 	for count := 1; count < 7000; count += 1 + count/20 {
-		length, next := pass.LeafShards(count), 0
+		length := pass.LeafShards(count)
 		if leaves := count / length; leaves*leaves < count {
 			t.Errorf("%d shards in leaves of %d", count, length)
-		}
-		for _, r := range pass.DivideShards(count, []int{3, 1, 2}) {
-			if r.From != next || (r.Until%length != 0 && r.Until != count) {
-				t.Errorf("%d shards in leaves of %d: the share %v", count, length, r)
-			}
-			next = r.Until
-		}
-		if next != count {
-			t.Errorf("%d of %d shards have an owner", next, count)
 		}
 	}
 }

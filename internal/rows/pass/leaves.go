@@ -5,6 +5,18 @@ package pass
 
 import "github.com/drey-sampler/drey/internal/format/shards"
 
+// Range is the shards from From up to, but not including, Until.
+type Range struct{ From, Until int }
+
+// List returns the shards.
+func (r Range) List() []int {
+	out := make([]int, r.Until-r.From)
+	for i := range out {
+		out[i] = r.From + i
+	}
+	return out
+}
+
 // leavesPerLength is the least ratio of the number of leaves to their length. Both then grow as the square root of the rows:
 // a million rows have 16 leaves of 4 shards, and ten million 77 of 8. Tuned on the model mixed of the suite tall.
 const leavesPerLength = 3
@@ -30,14 +42,4 @@ func leafLevel(count, width int) (level int) {
 		level++
 	}
 	return level
-}
-
-// DivideShards is Divide for the shards of a table. Each share has whole leaves.
-func DivideShards(count int, weights []int) []Range {
-	length := LeafShards(count)
-	out := Divide((count+length-1)/length, weights)
-	for i, r := range out {
-		out[i] = Range{From: min(count, r.From*length), Until: min(count, r.Until*length)}
-	}
-	return out
 }

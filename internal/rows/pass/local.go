@@ -13,7 +13,7 @@ import (
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 )
 
-// Holder is a Pass that divides the shards of a table among this machine's cores, and among machines if it is a Team.
+// Holder is a Pass that divides the shards of a table among this machine's cores, and among machines if it is a Distributor.
 type Holder struct {
 	program   *Program
 	table     shards.Table
@@ -26,8 +26,8 @@ type Holder struct {
 	loader   *loader
 	sessions *sessions
 
-	team     *Team                     // nil if this machine sums all shards
-	portable func() (*function, error) // the program, for peers
+	distributor Distributor               // nil if this machine sums all shards
+	portable    func() (*Function, error) // the program, for peers
 
 	mu      sync.Mutex // guards the next field
 	waiting []*scan    // for passMu; replaced, never changed in place
@@ -42,13 +42,13 @@ func Local(eng engine.Engine, p *Program, table shards.Table, threads int) (*Hol
 		threads = max(runtime.GOMAXPROCS(0), engine.DevicesOf(eng).Count)
 	}
 	l := &Holder{program: p, table: table, threads: threads, count: shards.Count(table), sessions: newSessions(eng, threads)}
-	if team, ok := table.(*Team); ok {
+	if d, ok := table.(Distributor); ok {
 		if !engines.Of(eng).Host {
 			return nil, fmt.Errorf("peers can't repeat the sums of the engine %s", eng.Name())
 		}
-		l.team = team
-		l.table = team.Table
-		l.portable = sync.OnceValues(func() (*function, error) { return encodeFunction(p.plain()) })
+		l.distributor = d
+		l.table = d.Own()
+		l.portable = sync.OnceValues(func() (*Function, error) { return encodeFunction(p.plain()) })
 	}
 	l.leafLevel = leafLevel(l.count, p.Width())
 	if p.Height() <= shards.Size {
@@ -63,6 +63,13 @@ func Local(eng engine.Engine, p *Program, table shards.Table, threads int) (*Hol
 		return nil, err
 	}
 	return l, nil
+}
+
+// Distribute divides all later passes among machines that have such a holder too, so its program is never sent.
+// with gets the holder's table and threads.
+func (l *Holder) Distribute(with func(t shards.Table, threads int) Distributor) {
+	l.distributor = with(l.table, l.threads)
+	l.portable = func() (*Function, error) { return &Function{}, nil }
 }
 
 // Count returns the number of shards.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"sync/atomic"
-	"time"
 )
 
 // Progress follows the passes that are made with its context. Its zero value is ready, and it is safe for concurrent use.
@@ -63,24 +62,4 @@ func beginPass(ctx context.Context, label string, total int) (m *meter, end func
 	m.number = p.passes.Add(1)
 	p.current.Store(m)
 	return m, func() { p.current.CompareAndSwap(m, nil) }
-}
-
-// passTimer counts and times passes.
-type passTimer struct {
-	passes   atomic.Int64
-	lastPass atomic.Int64 // duration in ns
-}
-
-// time begins a pass.
-func (t *passTimer) time() (end func()) {
-	begin := time.Now()
-	return func() {
-		t.passes.Add(1)
-		t.lastPass.Store(int64(time.Since(begin)))
-	}
-}
-
-// Made returns the number of passes so far and the duration of the last one.
-func (t *passTimer) Made() (passes int64, last time.Duration) {
-	return t.passes.Load(), time.Duration(t.lastPass.Load())
 }

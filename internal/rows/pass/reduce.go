@@ -37,7 +37,7 @@ func (t *Remote) Pick(ctx context.Context, rows []int, dst [][]byte) error {
 
 // passArgs are the arguments of a job of kind task.Pass.
 type passArgs struct {
-	Function function
+	Function Function
 	Options  Options
 }
 

@@ -13,9 +13,9 @@ import (
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 )
 
-// scan is a request that is being served.
+// scan is a query that is being served.
 type scan struct {
-	*request
+	*Query
 	ctx      context.Context
 	into     collector
 	progress *meter
@@ -24,8 +24,8 @@ type scan struct {
 	summed   []bool // by index into leaves; guarded by Holder.passMu
 }
 
-// sumShards computes the sums of a request's shards on this machine.
-func (l *Holder) sumShards(ctx context.Context, q *request, into collector, progress *meter) error {
+// sumShards computes the sums of a query's shards on this machine.
+func (l *Holder) sumShards(ctx context.Context, q *Query, into collector, progress *meter) error {
 	own, err := l.newScan(ctx, q, into, progress)
 	if err != nil {
 		return err
@@ -52,20 +52,20 @@ func (l *Holder) sumShards(ctx context.Context, q *request, into collector, prog
 	})
 }
 
-// newScan checks that a request is for whole leaves, and compiles what it needs while other passes go on.
-func (l *Holder) newScan(ctx context.Context, q *request, into collector, progress *meter) (*scan, error) {
+// newScan checks that a query is for whole leaves, and compiles what it needs while other passes go on.
+func (l *Holder) newScan(ctx context.Context, q *Query, into collector, progress *meter) (*scan, error) {
 	if err := checkList(q.List, l.count); err != nil {
 		return nil, err
 	}
-	x := &scan{request: q, ctx: ctx, into: into, progress: progress}
-	if q.Kind == sumShards {
+	x := &scan{Query: q, ctx: ctx, into: into, progress: progress}
+	if !q.Each {
 		x.level = l.leafLevel
 	}
 	covered := 0
 	for _, shard := range q.List {
 		if leaf := shard >> x.level; len(x.leaves) == 0 || leaf != x.leaves[len(x.leaves)-1] {
 			x.leaves = append(x.leaves, leaf)
-			r := l.shardsOf(node{Level: x.level, Index: leaf})
+			r := l.shardsOf(Node{Level: x.level, Index: leaf})
 			covered += r.Until - r.From
 		}
 	}
@@ -84,7 +84,7 @@ func (l *Holder) newScan(ctx context.Context, q *request, into collector, progre
 	return x, nil
 }
 
-func (l *Holder) shardsOf(n node) Range {
+func (l *Holder) shardsOf(n Node) Range {
 	return Range{From: n.Index << n.Level, Until: min(l.count, (n.Index+1)<<n.Level)}
 }
 
@@ -118,7 +118,7 @@ func (l *Holder) sumLeaf(x *scan, leaf int, rows *leafShards) error {
 	if !listed || x.summed[i] {
 		return nil
 	}
-	n := node{Level: x.level, Index: leaf}
+	n := Node{Level: x.level, Index: leaf}
 	all, sums := l.shardsOf(n), x.into.vector()
 	rest := sums
 	for _, group := range x.Positions {

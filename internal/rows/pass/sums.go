@@ -90,7 +90,7 @@ func (l *Holder) Sums(ctx context.Context, order Order, positions [][]float64) (
 	}
 	groupBytes := lanes * order.size(l.program) * order.sumFloat().Size()
 	for some := range slices.Chunk(positions, lanes*max(1, maxSumBytes/groupBytes)) {
-		q := request{Kind: sumShards, Order: order, List: Range{Until: l.count}.List()}
+		q := Query{Order: order, List: Range{Until: l.count}.List()}
 		q.Positions = groupsOf(some, lanes, order.float(l.program))
 		tree := newSumTree(l.count, order.sumBytes(l.program, q.Positions...), order.sumFloat())
 		if err := l.pass(ctx, q, tree); err != nil {
@@ -110,7 +110,7 @@ func (l *Holder) Some(ctx context.Context, order Order, positions [][]float64, l
 	if err != nil {
 		return nil, err
 	}
-	q := request{Kind: sumEach, Order: order, List: slices.Compact(slices.Sorted(slices.Values(list)))}
+	q := Query{Each: true, Order: order, List: slices.Compact(slices.Sorted(slices.Values(list)))}
 	q.Positions = groupsOf(positions, lanes, order.float(l.program))
 	each := newShardSums(order.sumBytes(l.program, q.Positions...))
 	if err := l.pass(ctx, q, each); err != nil {
@@ -118,7 +118,7 @@ func (l *Holder) Some(ctx context.Context, order Order, positions [][]float64, l
 	}
 	out := make([][]Sum, len(list))
 	for i, shard := range list {
-		out[i] = order.split(l.program, each.sums[node{Index: shard}], q.Positions, len(positions))
+		out[i] = order.split(l.program, each.sums[Node{Index: shard}], q.Positions, len(positions))
 	}
 	return out, nil
 }
@@ -136,7 +136,7 @@ func (l *Holder) lanesFor(order Order, positions [][]float64) (int, error) {
 // collector receives partial sums concurrently. It is a *sumTree or *shardSums.
 type collector interface {
 	vector() []byte
-	add(node, []byte)
+	add(Node, []byte)
 }
 
 // shardSums keeps the sums of shards apart.
@@ -144,96 +144,71 @@ type shardSums struct {
 	length int
 
 	mu   sync.Mutex // guards the field below
-	sums map[node][]byte
+	sums map[Node][]byte
 }
 
-func newShardSums(length int) *shardSums { return &shardSums{length: length, sums: map[node][]byte{}} }
+func newShardSums(length int) *shardSums { return &shardSums{length: length, sums: map[Node][]byte{}} }
 
 func (c *shardSums) vector() []byte { return make([]byte, c.length) }
 
-func (c *shardSums) add(n node, sum []byte) {
+func (c *shardSums) add(n Node, sum []byte) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.sums[n] = sum
 }
 
-// pass has this machine or the team serve a request.
-func (l *Holder) pass(ctx context.Context, q request, into collector) error {
+// pass has this machine or the distributor answer a query.
+func (l *Holder) pass(ctx context.Context, q Query, into collector) error {
 	if err := checkList(q.List, l.count); err != nil {
 		return err
 	}
 	progress, end := beginPass(ctx, sumLabels[q.Order], len(q.List))
 	defer end()
-	if l.team == nil {
+	if l.distributor == nil {
 		return l.sumShards(ctx, &q, into, progress)
 	}
-	defer l.team.time()()
-	if q.Kind == sumShards {
-		l.team.latest.Store(new(l.repetitionOf(q)))
-	}
-	return l.team.scatter(ctx, q.List, l.Count(), func(ctx context.Context, x assignment) error {
-		q := q
-		q.List = x.shards
-		if x.peer == nil {
-			return l.sumShards(ctx, &q, into, progress)
-		}
-		return l.askPeer(ctx, x.peer, q, into, progress)
-	})
-}
-
-func (l *Holder) repetitionOf(q request) repetition {
-	return func(ctx context.Context, peer task.Caller, list []int) error {
-		q := q
-		q.List = list
-		return l.askPeer(ctx, peer, q, newShardSums(0), &meter{})
-	}
-}
-
-func (l *Holder) askPeer(ctx context.Context, peer task.Caller, q request, into collector, progress *meter) error {
-	f, err := l.portable()
-	if err != nil {
-		return err
-	}
-	q.Function = *f
-	r, err := l.team.ask(ctx, peer, q)
-	if err != nil {
-		return err
+	here := func(ctx context.Context, list []int) error {
+		part := q
+		part.List = list
+		return l.sumShards(ctx, &part, into, progress)
 	}
 	bytes := q.Order.sumBytes(l.program, q.Positions...)
-	if !slices.EqualFunc(r.Nodes, r.Results, func(_ node, sum []byte) bool { return len(sum) == bytes }) {
-		return task.ErrMalformed
+	add := func(list []int, nodes []Node, sums [][]byte) error {
+		if !slices.EqualFunc(nodes, sums, func(_ Node, sum []byte) bool { return len(sum) == bytes }) {
+			return task.ErrMalformed
+		}
+		for i, n := range nodes {
+			into.add(n, sums[i])
+		}
+		progress.done.Add(int64(len(list)))
+		return nil
 	}
-	for i, n := range r.Nodes {
-		into.add(n, r.Results[i])
-	}
-	progress.done.Add(int64(len(q.List)))
-	return nil
+	return l.distributor.Sum(ctx, q, Summation{Program: l.portable, Here: here, Add: add})
 }
 
-// serve is the other side of askPeer.
-func (l *Holder) serve(ctx context.Context, q *request) (*reply, error) {
+// Partial answers another machine's query, with the fewest subtrees that cover its shards.
+func (l *Holder) Partial(ctx context.Context, q *Query) (nodes []Node, results [][]byte, _ error) {
 	if q.Order < Value || q.Order > Force {
-		return nil, errors.New("a pass sums only values and gradients")
+		return nil, nil, errors.New("a pass sums only values and gradients")
 	}
 	for _, group := range q.Positions {
 		if !slices.Contains(laneCounts, q.Order.lanes(l.program, group)) {
-			return nil, fmt.Errorf("a group of positions of %d bytes for a program of %d numbers", len(group), l.program.Width())
+			return nil, nil, fmt.Errorf("a group of positions of %d bytes for a program of %d numbers", len(group), l.program.Width())
 		}
 	}
 	length := q.Order.sumBytes(l.program, q.Positions...)
 	tree := newSumTree(l.count, length, q.Order.sumFloat())
 	into, sums := collector(tree), tree.pending
-	if q.Kind == sumEach {
+	if q.Each {
 		each := newShardSums(length)
 		into, sums = each, each.sums
 	}
 	if err := l.sumShards(ctx, q, into, &meter{}); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	r := &reply{}
 	for n, sum := range sums {
-		r.Nodes = append(r.Nodes, n)
-		r.Results = append(r.Results, sum)
+		nodes = append(nodes, n)
+		results = append(results, sum)
 	}
-	return r, nil
+	return nodes, results, nil
 }

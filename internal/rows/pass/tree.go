@@ -10,8 +10,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// node is the subtree of the shards from Index·2^Level up to the next such multiple, or to the end of the table.
-type node struct{ Level, Index int }
+// Node is the subtree of the shards from Index·2^Level up to the next such multiple, or to the end of the table.
+type Node struct{ Level, Index int }
 
 // sumTree adds vectors of one length. It is safe for concurrent use.
 type sumTree struct {
@@ -20,12 +20,12 @@ type sumTree struct {
 	float  tensor.DType
 
 	mu      sync.Mutex      // guards the fields below
-	pending map[node][]byte // complete subtrees that wait for their siblings
+	pending map[Node][]byte // complete subtrees that wait for their siblings
 	spare   [][]byte
 }
 
 func newSumTree(count, length int, float tensor.DType) *sumTree {
-	return &sumTree{count: count, length: length, float: float, pending: map[node][]byte{}}
+	return &sumTree{count: count, length: length, float: float, pending: map[Node][]byte{}}
 }
 
 // vector returns a vector with arbitrary elements.
@@ -40,14 +40,14 @@ func (t *sumTree) vector() []byte {
 	return last
 }
 
-func (t *sumTree) root() node { return node{Level: bits.Len(uint(t.count - 1))} }
+func (t *sumTree) root() Node { return Node{Level: bits.Len(uint(t.count - 1))} }
 
 // add takes ownership of the sum of a subtree. Addition commutes, so it doesn't matter which sibling arrives first.
-func (t *sumTree) add(n node, sum []byte) {
+func (t *sumTree) add(n Node, sum []byte) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for ; n.Level < t.root().Level; n = (node{Level: n.Level + 1, Index: n.Index / 2}) {
-		sibling := node{Level: n.Level, Index: n.Index ^ 1}
+	for ; n.Level < t.root().Level; n = (Node{Level: n.Level + 1, Index: n.Index / 2}) {
+		sibling := Node{Level: n.Level, Index: n.Index ^ 1}
 		if sibling.Index<<n.Level >= t.count {
 			continue
 		}

@@ -30,7 +30,7 @@ func TestTreeIsPairwiseSummation(t *testing.T) {
 			for _, i := range order {
 				sum := tree.vector()
 				asFloats[float64](sum)[0] = x[i]
-				tree.add(node{Index: i}, sum)
+				tree.add(Node{Index: i}, sum)
 			}
 			if got, want := asFloats[float64](tree.total())[0], pairwise(x); got != want {
 				t.Errorf("%d shards: got %v, want %v", count, got, want)

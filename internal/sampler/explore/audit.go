@@ -120,7 +120,7 @@ func (e *Explorer) runAudit() error {
 	if o.Starts, err = e.Positions(0); err != nil {
 		return err
 	}
-	if e.structure.Coordinates != nil {
+	if e.Structure.Coordinates != nil {
 		if o.Redrawn, err = e.Positions(1); err != nil {
 			return err
 		}

@@ -217,8 +217,8 @@ func digestOfShards(digests []shards.Digest) string {
 // LastFailure is shards.Cached.LastFailure for the rows that passes read. r may be nil.
 func (r *Rows) LastFailure() *error {
 	table := r.Kept()
-	if team, ok := table.(*pass.Team); ok { // the errors of its peers recur here
-		table = team.Table
+	if team, ok := table.(pass.Distributor); ok { // the errors of its peers recur here
+		table = team.Own()
 	}
 	if cache := shards.CacheOf(table); cache != nil {
 		return cache.LastFailure()

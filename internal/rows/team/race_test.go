@@ -1,4 +1,4 @@
-package pass
+package team
 
 import (
 	"context"
@@ -9,6 +9,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/format/shards"
+	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -17,7 +18,7 @@ import (
 // rowCounter counts the rows of a table.
 type rowCounter struct{}
 
-func init() { Register(&rowCounter{}) }
+func init() { pass.Register(&rowCounter{}) }
 
 func (*rowCounter) Open() (func(*shards.Shard) (int, error), func() error, error) {
 	return func(x *shards.Shard) (int, error) { return x.Rows, nil }, nil, nil
@@ -97,7 +98,7 @@ func TestDeadlines(t *testing.T) {
 					t.Fatal(err)
 				}
 				defer table.Close()
-				team := NewTeam(table, 1, lost)
+				team := New(table, 1, lost)
 				team.Before = func(ctx context.Context, _ int) error { return concurrent.Sleep(ctx, m.delay) }
 				members = append(members, Member{Peer: directPeer{team}, Weight: m.weight})
 			}
@@ -106,7 +107,7 @@ func TestDeadlines(t *testing.T) {
 			team.Late = func() { overdue <- 0 }
 			team.Use(members)
 			began := time.Now()
-			if n, err := Reduce(t.Context(), team, Options{}, &rowCounter{}); n != rows || err != nil {
+			if n, err := pass.Reduce(t.Context(), team, pass.Options{}, &rowCounter{}); n != rows || err != nil {
 				t.Fatalf("%s: %d rows, error %v", name, n, err)
 			}
 			var got []int

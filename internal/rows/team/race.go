@@ -1,4 +1,4 @@
-package pass
+package team
 
 // This file limits how long a pass of a Team waits for members that answer, but don't finish. Lasting imbalances are corrected
 // between passes, so the limit is only for those that hang, or that are slow in a very long pass.

@@ -1,4 +1,4 @@
-package pass
+package team
 
 // This file measures a machine's part of the passes of a Team, from which a coordinator infers its speed.
 
@@ -49,6 +49,20 @@ func (t *Team) TakeLoad() Load {
 	load := t.meter.load
 	t.meter.load = Load{}
 	return load
+}
+
+// time begins a pass.
+func (t *Team) time() (end func()) {
+	begin := time.Now()
+	return func() {
+		t.passes.Add(1)
+		t.lastPass.Store(int64(time.Since(begin)))
+	}
+}
+
+// Made returns the number of passes so far and the duration of the last one.
+func (t *Team) Made() (passes int64, last time.Duration) {
+	return t.passes.Load(), time.Duration(t.lastPass.Load())
 }
 
 // work does this machine's part of a pass, which has the given number of shards.

@@ -1,25 +1,24 @@
-package pass
+package team
 
 // This file serves a machine's part of the passes of a Team.
 
 import (
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
 	"sync"
 
-	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/format/shards"
+	"github.com/drey-sampler/drey/internal/rows/pass"
 )
 
 type requestKind int
 
 const (
-	mapShards  requestKind = iota // the results are those of a Mapper, one for each shard
+	mapShards  requestKind = iota // the results are those of a pass.Mapper, one for each shard
 	sumShards                     // the sums of Nodes
 	sumEach                       // the same, with a node for each shard
 	pickRows                      // the columns of some rows
@@ -30,32 +29,18 @@ const (
 type request struct {
 	Kind     requestKind
 	List     []int // of shards, or of rows
-	Function function
+	Function pass.Function
 
-	Order     Order
-	Positions [][]byte // groups of them, as groupsOf encodes them
-	Owned     Range    // the shards from which rows will be picked
+	Order     pass.Order
+	Positions [][]byte   // as in pass.Query
+	Owned     pass.Range // the shards from which rows will be picked
 }
 
 type reply struct {
-	NeedsFunction bool // repeat the request with function.Body
+	NeedsFunction bool // repeat the request with Function.Body
 	IsLoading     bool // see Team.isLoading
 	Results       [][]byte
-	Nodes         []node
-}
-
-// function is an encoded Mapper or Program. Its zero value stands for the program of Share.
-type function struct {
-	Type   string
-	Digest [sha256.Size]byte
-	Body   []byte
-}
-
-func typeName(v any) string { return fmt.Sprintf("%T", v) }
-
-func encodeFunction(pointer any) (*function, error) {
-	body, err := task.Marshal(pointer)
-	return &function{Type: typeName(pointer), Digest: sha256.Sum256(body), Body: body}, err
+	Nodes         []pass.Node
 }
 
 // openFunctions is how many functions stay compiled, since a search alternates between a few. A resource bound.
@@ -64,15 +49,15 @@ const openFunctions = 3
 type server struct {
 	table   shards.Table
 	threads int
-	common  *Holder // see Share; may be nil
+	common  *pass.Holder // see Share; may be nil
 
 	mu     sync.Mutex     // serializes passes, each of which uses all threads; guards the field below
 	opened []openFunction // the most recently used is last
 }
 
 type openFunction struct {
-	key       function // without Body
-	io.Closer          // a *Holder or an encodingMapper
+	key       pass.Function // without Body
+	io.Closer               // a *pass.Holder or a pass.Mapping
 }
 
 // Serve answers a peer's call. It may panic on a malformed one.
@@ -114,7 +99,7 @@ func (s *server) serve(ctx context.Context, q *request) (*reply, error) {
 		return s.pick(ctx, q)
 	}
 	if q.Function.Type == "" && s.common != nil { // without the lock, so that the requests of several peers share a scan
-		return s.common.serve(ctx, q)
+		return sum(ctx, s.common, q)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -123,17 +108,22 @@ func (s *server) serve(ctx context.Context, q *request) (*reply, error) {
 		return nil, err
 	}
 	switch f := f.(type) {
-	case *Holder:
-		return f.serve(ctx, q)
-	case encodingMapper:
-		results, err := f.encoded(ctx, q.List)
+	case *pass.Holder:
+		return sum(ctx, f, q)
+	case pass.Mapping:
+		results, err := f.Encoded(ctx, q.List)
 		return &reply{Results: results}, err
 	}
 	return &reply{NeedsFunction: true}, nil
 }
 
+func sum(ctx context.Context, h *pass.Holder, q *request) (*reply, error) {
+	nodes, sums, err := h.Partial(ctx, &pass.Query{Order: q.Order, Positions: q.Positions, List: q.List, Each: q.Kind == sumEach})
+	return &reply{Results: sums, Nodes: nodes}, err
+}
+
 // open returns a function, or nil if its body is needed.
-func (s *server) open(f function) (opened io.Closer, err error) {
+func (s *server) open(f pass.Function) (opened io.Closer, err error) {
 	known := slices.IndexFunc(s.opened, func(o openFunction) bool { return o.key.Type == f.Type && o.key.Digest == f.Digest })
 	switch {
 	case known >= 0:
@@ -141,18 +131,10 @@ func (s *server) open(f function) (opened io.Closer, err error) {
 		s.opened = slices.Delete(s.opened, known, known+1)
 	case f.Body == nil:
 		return nil, nil
-	case f.Type == typeName(&Program{}):
-		var p Program
-		if err = (task.Encoded{Body: f.Body}).Decode(&p); err == nil {
-			opened, err = Local(engines.Host(), &p, s.table, s.threads)
-		}
-	case mappers[f.Type] != nil:
-		opened, err = mappers[f.Type](f.Body, s.table, s.threads)
 	default:
-		err = fmt.Errorf("the mapper %s is not registered", f.Type)
-	}
-	if err != nil {
-		return nil, err
+		if opened, err = f.Open(s.table, s.threads); err != nil {
+			return nil, err
+		}
 	}
 	f.Body = nil
 	s.opened = append(s.opened, openFunction{key: f, Closer: opened})

@@ -1,11 +1,10 @@
-package pass
-
-// This file divides the passes over a table among machines. server.go is the other side.
+// Package team divides the passes over a table (package pass) among machines. Each owns a range of shards, and a member that
+// fails or hangs is replaced by the others. The results have the bits that one machine would get.
+package team
 
 import (
+	"cmp"
 	"context"
-	"fmt"
-	"maps"
 	"runtime"
 	"slices"
 	"sync"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/format/shards"
+	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 )
 
@@ -24,8 +24,7 @@ type Member struct {
 	Threads int         // determines the size of its assignments; 0 means 1
 }
 
-// Team is a table whose shards are divided among machines. Fold, a Holder and Pick leave each shard to its owner, with the
-// results that this machine would get alone. If a peer fails, the others divide the shards again.
+// Team is a pass.Distributor, and the server of its peers' passes.
 type Team struct {
 	shards.Table // this machine's copy
 	// Wanted, unless it is nil, is polled during a pass, which fails once it returns false. Chains have no context to cancel.
@@ -37,33 +36,39 @@ type Team struct {
 	// Before, unless it is nil, precedes this machine's work on some shards. Tests delay or fail that work there.
 	Before func(ctx context.Context, shards int) error
 
-	passTimer
 	meter  loadMeter
 	server server
 	lost   func(task.Caller, error)
 
 	assigned chan struct{} // closed by the first Use; before that this machine would read all shards
 
-	latest atomic.Pointer[repetition] // for Try
+	passes   atomic.Int64
+	lastPass atomic.Int64             // duration in ns
+	latest   atomic.Pointer[question] // of the last pass over all rows, for Try
 
 	mu      sync.Mutex // guards the fields below
 	members []Member
 	uses    int // calls of Use
 }
 
-// NewTeam returns a team whose passes wait for Use. threads is as for Local. lost is called for a peer that is dropped.
-func NewTeam(t shards.Table, threads int, lost func(task.Caller, error)) *Team {
-	return &Team{Table: t, server: server{table: t, threads: threadsOrAll(threads)}, lost: lost, assigned: make(chan struct{})}
+// New returns a team whose passes wait for Use. threads is as for pass.Local. lost is called for a peer that is dropped.
+func New(t shards.Table, threads int, lost func(task.Caller, error)) *Team {
+	threads = cmp.Or(threads, runtime.GOMAXPROCS(0))
+	return &Team{Table: t, server: server{table: t, threads: threads}, lost: lost, assigned: make(chan struct{})}
 }
 
-// Share returns a team for a holder's table, and divides the holder's passes among it. All members have such a holder, so
-// its program is never sent.
-func Share(own *Holder, lost func(task.Caller, error)) *Team {
-	own.team = NewTeam(own.table, own.threads, lost)
-	own.team.server.common = own
-	own.portable = func() (*function, error) { return &function{}, nil }
-	return own.team
+// Share returns a team for a holder's table, and divides the holder's passes among it. All members must have such a holder.
+func Share(own *pass.Holder, lost func(task.Caller, error)) (t *Team) {
+	own.Distribute(func(table shards.Table, threads int) pass.Distributor {
+		t = New(table, threads, lost)
+		t.server.common = own
+		return t
+	})
+	return t
 }
+
+// Own implements pass.Distributor.
+func (t *Team) Own() shards.Table { return t.Table }
 
 // Count returns the number of shards.
 func (t *Team) Count() int { return shards.Count(t.Table) }
@@ -81,7 +86,7 @@ func (t *Team) Use(members []Member) {
 }
 
 // division returns the members and their shards, and a function that reports whether Use has replaced them since.
-func (t *Team) division() (_ []Member, _ []Range, isReplaced func() bool) {
+func (t *Team) division() (_ []Member, _ []pass.Range, isReplaced func() bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	uses := t.uses
@@ -93,7 +98,7 @@ func (t *Team) division() (_ []Member, _ []Range, isReplaced func() bool) {
 }
 
 // Ranges returns the shards that each of some members would own.
-func (t *Team) Ranges(members []Member) []Range {
+func (t *Team) Ranges(members []Member) []pass.Range {
 	var weights []int
 	for _, m := range members {
 		weights = append(weights, m.Weight)
@@ -101,7 +106,7 @@ func (t *Team) Ranges(members []Member) []Range {
 	if len(members) == 1 {
 		weights[0] = 1
 	}
-	return DivideShards(t.Count(), weights)
+	return Divide(t.Count(), weights)
 }
 
 func (t *Team) drop(peer task.Caller, err error) {
@@ -114,7 +119,7 @@ func (t *Team) drop(peer task.Caller, err error) {
 // assignment is some of the shards that a member owns.
 type assignment struct {
 	peer   task.Caller // nil for this machine
-	owned  Range
+	owned  pass.Range
 	shards []int
 }
 
@@ -149,7 +154,7 @@ func (t *Team) attempt(ctx context.Context, list []int, batch int, earlier *pace
 	members, ranges, isReplaced := t.division()
 	var parts [][]int
 	for _, r := range ranges {
-		parts = append(parts, r.within(list))
+		parts = append(parts, within(list, r))
 	}
 	work := func(ctx context.Context, i int) (err error) {
 		m := members[i]
@@ -243,40 +248,4 @@ func (t *Team) ask(ctx context.Context, peer task.Caller, q request) (*reply, er
 		}
 	}
 	return nil, task.ErrMalformed
-}
-
-// Pick implements shards.Picker.
-func (t *Team) Pick(ctx context.Context, rows []int, dst [][]byte) error {
-	byShard := map[int][]int{} // indices into rows
-	total := shards.Rows(t)
-	for i, row := range rows {
-		if row < 0 || row >= total {
-			return fmt.Errorf("row %d of %d", row, total)
-		}
-		byShard[row/shards.Size] = append(byShard[row/shards.Size], i)
-	}
-	sizes := shards.RowSizes(t)
-	return t.scatter(ctx, slices.Sorted(maps.Keys(byShard)), len(byShard), func(ctx context.Context, x assignment) error {
-		q := request{Kind: pickRows, Owned: x.owned}
-		var places []int
-		for _, shard := range x.shards {
-			for _, i := range byShard[shard] {
-				places = append(places, i)
-				q.List = append(q.List, rows[i])
-			}
-		}
-		r, err := t.ask(ctx, x.peer, q)
-		if err != nil {
-			return err
-		}
-		if !slices.EqualFunc(r.Results, sizes, func(column []byte, size int) bool { return len(column) == size*len(places) }) {
-			return task.ErrMalformed
-		}
-		for c, size := range sizes {
-			for k, i := range places {
-				copy(dst[c][i*size:(i+1)*size], r.Results[c][k*size:])
-			}
-		}
-		return nil
-	})
 }
