@@ -68,16 +68,13 @@ func (w *partWriter) put() error {
 }
 
 // GetFile writes the parts of a file to w. It fails with Corrupt if a part has the wrong digest or size, and with
-// Invalid if a part is larger than PutFile would make it. A WithArrivals callback receives progress over the whole
-// file.
+// Invalid if a part is larger than PutFile would make it.
 func GetFile(ctx context.Context, objects Objects, parts []File, w io.Writer) error {
-	read := 0
-	told := WithArrivals(ctx, func(bytes int) { Arrived(ctx, read+bytes) })
 	for _, p := range parts {
 		if p.Object.Size > maxPart {
 			return Errorf(Invalid, "get", "a part of %s has %d bytes, at most %d are read", p.Name, p.Object.Size, maxPart)
 		}
-		data, err := objects.Get(told, p.Object.Digest, int64(p.Object.Size))
+		data, err := objects.Get(ctx, p.Object.Digest, int64(p.Object.Size))
 		if err != nil {
 			return err
 		}
@@ -87,24 +84,8 @@ func GetFile(ctx context.Context, objects Objects, parts []File, w io.Writer) er
 		if _, err := w.Write(data); err != nil {
 			return err
 		}
-		read += len(data)
 	}
 	return nil
-}
-
-// arrivals is the context key of the progress callback.
-type arrivals struct{}
-
-// WithArrivals returns a context under which Objects.Get may call f with the number of bytes received so far.
-func WithArrivals(ctx context.Context, f func(bytes int)) context.Context {
-	return context.WithValue(ctx, arrivals{}, f)
-}
-
-// Arrived reports the bytes received so far to ctx's progress callback, if any.
-func Arrived(ctx context.Context, bytes int) {
-	if f, ok := ctx.Value(arrivals{}).(func(int)); ok {
-		f(bytes)
-	}
 }
 
 // Parts groups a list of parts by file, preserving order.

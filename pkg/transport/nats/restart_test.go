@@ -3,6 +3,7 @@ package nats
 import (
 	"context"
 	"errors"
+	"io"
 	"net"
 	"os"
 	"path/filepath"
@@ -68,32 +69,63 @@ func TestRestart(t *testing.T) {
 	}
 }
 
-// TestRestartWhileRead: an object is read on where its server is started again meanwhile: what has come does not come again.
+// TestRestartWhileRead: the read of an object continues if its server is restarted halfway.
 func TestRestartWhileRead(t *testing.T) {
 	cfg := ServerConfig{StoreDir: t.TempDir(), Listen: "127.0.0.1:0"}
 	first, err := Start(cfg)
 	must(t, err)
+	cfg.Listen = first.cfg.Listen // the port that it got
 	connection := Config{URL: first.URL(), Party: "client"}
 	must(t, Prepare(soon(t), connection, transport.DefaultLimits(), 1))
-	objects := dial(t, connection).Objects(transport.Outcome)
 	data := make([]byte, 3<<20)
-	name, err := objects.Put(soon(t), data)
+	name, err := dial(t, connection).Objects(transport.Outcome).Put(soon(t), data)
 	must(t, err)
-	came := 0
-	ctx := transport.WithArrivals(soon(t), func(bytes int) {
-		if came == 0 {
-			cfg.Listen = first.cfg.Listen // the port that it had
-			must(t, first.Close())
-			start(t, cfg)
+
+	halfway := make(chan struct{})
+	connection.URL = "nats://" + relay(t, cfg.Listen, int64(len(data)/2), halfway)
+	objects := dial(t, connection).Objects(transport.Outcome)
+	read := make(chan error, 1)
+	go func() {
+		_, err := objects.Get(soon(t), name, 1<<30) // it checks the digest
+		read <- err
+	}()
+	<-halfway
+	must(t, first.Close())
+	start(t, cfg)
+	must(t, <-read)
+}
+
+// relay returns an address that leads to a server. The first connection gets only some bytes, after which stalled is closed.
+func relay(t *testing.T, server string, bytes int64, stalled chan<- struct{}) string {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	must(t, err)
+	t.Cleanup(func() { listener.Close() })
+	forward := func(client net.Conn, isFirst bool) {
+		defer client.Close()
+		upstream, err := net.Dial("tcp", server)
+		if err != nil {
+			return
 		}
-		if bytes <= came {
-			t.Errorf("%d bytes are there after %d", bytes, came)
+		defer upstream.Close()
+		go func() { _, _ = io.Copy(upstream, client) }()
+		var to io.Writer = client
+		if isFirst {
+			_, _ = io.CopyN(client, upstream, bytes)
+			close(stalled)
+			to = io.Discard
 		}
-		came = bytes
-	})
-	if got, err := objects.Get(ctx, name, 1<<30); err != nil || len(got) != len(data) || came != len(data) {
-		t.Errorf("%d bytes, said to be %d, of %d: %v", len(got), came, len(data), err)
+		_, _ = io.Copy(to, upstream)
 	}
+	go func() {
+		for isFirst := true; ; isFirst = false {
+			client, err := listener.Accept()
+			if err != nil {
+				return
+			}
+			go forward(client, isFirst)
+		}
+	}()
+	return listener.Addr().String()
 }
 
 // TestPermissions: subjects are such that a server lets a worker publish as itself only.

@@ -89,7 +89,6 @@ func (o *objects) Get(ctx context.Context, name transport.Digest, limit int64) (
 		data := make([]byte, 0, info.Size)
 		err = o.parts(ctx, &info.ObjectInfo, func(part []byte) error {
 			data = append(data, part...)
-			transport.Arrived(ctx, len(data))
 			return nil
 		})
 		if err != nil {
