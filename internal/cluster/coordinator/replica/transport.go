@@ -66,9 +66,9 @@ func (t *peerTransport) forward() {
 func (t *peerTransport) handle(rpc raft.RPC) (reply any, err error) {
 	switch request := rpc.Command.(type) {
 	case *raft.RequestPreVoteRequest:
-		t.substituteIncoming(&request.RPCHeader)
+		t.substituteID(&request.RPCHeader)
 	case *raft.RequestVoteRequest:
-		t.substituteIncoming(&request.RPCHeader)
+		t.substituteID(&request.RPCHeader)
 	case *raft.AppendEntriesRequest:
 		return t.receiveEntries(rpc, request)
 	case *raft.InstallSnapshotRequest:

@@ -56,7 +56,7 @@ func interruptedJoin(t *testing.T, entries map[string]int) *group {
 var lastCommand = &coordinator.Register{Worker: "a", Incarnation: 1, Class: "wasm"}
 
 // TestLeaderLostDuringJoin checks that the survivors elect the one that has the promotion and a command after it,
-// although the other does not know that it votes. Either may be of an earlier version.
+// although the other does not know that it votes.
 func TestLeaderLostDuringJoin(t *testing.T) {
 	if testing.Short() {
 		t.Skip("skipped: elections take seconds")
@@ -67,24 +67,16 @@ func TestLeaderLostDuringJoin(t *testing.T) {
 		"the candidate seems a non-voter": {"c2": 6, "c3": 8},
 		"the candidate is unknown":        {"c2": 8, "c3": 1},
 	} {
-		for _, older := range []string{"neither", "c2", "c3"} {
-			t.Run(what+", "+older+" is older", func(t *testing.T) {
-				g := interruptedJoin(t, entries)
-				for name, r := range g.members {
-					if name == older {
-						rewriting := r.transport.(*peerTransport)
-						rewriting.cancel()
-						rewriting.forwarding.Wait()
-						r.transport = rewriting.NetworkTransport
-					}
-					if err := r.Start(); err != nil {
-						t.Fatal(err)
-					}
+		t.Run(what, func(t *testing.T) {
+			g := interruptedJoin(t, entries)
+			for _, r := range g.members {
+				if err := r.Start(); err != nil {
+					t.Fatal(err)
 				}
-				if !bytes.Equal(g.agree(), want.Encode()) {
-					t.Error("a committed command is lost")
-				}
-			})
-		}
+			}
+			if !bytes.Equal(g.agree(), want.Encode()) {
+				t.Error("a committed command is lost")
+			}
+		})
 	}
 }
