@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -86,13 +87,6 @@ func (r *replicator) receipts() <-chan struct{} {
 	return r.ready
 }
 
-func signal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
-}
-
 // send queues a block for a coordinator, unless its queue is full.
 func (r *replicator) send(b *transport.Block, to transport.PartyID) {
 	r.mu.Lock()
@@ -109,7 +103,7 @@ func (r *replicator) send(b *transport.Block, to transport.PartyID) {
 		return
 	}
 	l.blocks, l.bytes = append(l.blocks, b), l.bytes+len(b.Content.Inline)
-	signal(l.ready)
+	concurrent.Signal(l.ready)
 }
 
 // sendLoop sends a coordinator's queue, one message at a time.
@@ -133,7 +127,7 @@ func (r *replicator) take(l *sendQueue) []*transport.Block {
 	n := transport.Batch(l.blocks)
 	out := slices.Clone(l.blocks[:n])
 	if l.blocks = slices.Delete(l.blocks, 0, n); len(l.blocks) > 0 {
-		signal(l.ready)
+		concurrent.Signal(l.ready)
 	}
 	for _, b := range out {
 		l.bytes -= len(b.Content.Inline)
@@ -156,7 +150,7 @@ func (r *replicator) deliver(blocks []*transport.Block, to transport.PartyID) {
 			r.done = append(r.done, receipt{to, keyOf(blocks[i])})
 		}
 	}
-	signal(r.ready)
+	concurrent.Signal(r.ready)
 }
 
 // replicate sends a block to the coordinators that do not have it.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/cluster/feature"
 	"github.com/drey-sampler/drey/internal/execute/task"
+	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -46,7 +47,7 @@ func (w *worker) acquire(ctx context.Context) error {
 		if busy < w.cfg.Packs {
 			pause = max(0, time.Until(next))
 		}
-		if !waitFor(ctx, w.signals.acquire, pause) {
+		if !concurrent.Await(ctx, w.signals.acquire, pause) {
 			return nil
 		}
 	}
@@ -58,18 +59,6 @@ func (w *worker) notBefore() time.Time {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.backoffUntil
-}
-
-// waitFor waits for a signal for at most limit, and reports whether ctx is still live.
-func waitFor(ctx context.Context, signal <-chan struct{}, limit time.Duration) bool {
-	t := time.NewTimer(limit)
-	defer t.Stop()
-	select {
-	case <-signal:
-	case <-t.C:
-	case <-ctx.Done():
-	}
-	return ctx.Err() == nil
 }
 
 // load returns the number of packs that have blocks to sample or in flight, and the leases of the idle ones.
@@ -132,7 +121,7 @@ func (w *worker) request(ctx context.Context, want uint32) (time.Duration, bool)
 		w.duration = duration
 		w.mu.Unlock()
 		w.requestRenewal()
-		signal(w.signals.leased)
+		concurrent.Signal(w.signals.leased)
 	}
 	return min(max(time.Duration(reply.RetryMillis)*time.Millisecond, minPause), maxPause), fresh
 }

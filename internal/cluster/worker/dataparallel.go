@@ -16,6 +16,7 @@ import (
 	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/rows/team"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -177,11 +178,11 @@ func (s *sharing) poll(ctx context.Context) error {
 		}
 		switch stalled = 0; {
 		case leased && !s.begun.Load():
-			waitFor(ctx, nil, initialPollInterval)
+			concurrent.Await(ctx, nil, initialPollInterval)
 		case active:
 			stalled = sleepAndMeasure(ctx, pollInterval)
 		default:
-			waitFor(ctx, s.leased, pollInterval)
+			concurrent.Await(ctx, s.leased, pollInterval)
 		}
 	}
 	return nil
@@ -205,7 +206,7 @@ func (s *sharing) report(leased bool, passes int64, period, stalled time.Duratio
 func sleepAndMeasure(ctx context.Context, d time.Duration) (stalled time.Duration) {
 	for begin := time.Now(); time.Since(begin) < d; {
 		before := time.Now()
-		if !waitFor(ctx, nil, minStall) {
+		if !concurrent.Await(ctx, nil, minStall) {
 			break
 		}
 		if late := time.Since(before) - minStall; late >= minStall {

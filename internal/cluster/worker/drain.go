@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/feature"
+	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/internal/system/trouble"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -25,7 +26,7 @@ func (w *worker) draining() bool { return w.signals.draining.Load() }
 func (w *worker) shutDown(ctx context.Context, reason string) {
 	begin := time.Now()
 	w.signals.draining.Store(true)
-	signal(w.signals.acquire)
+	concurrent.Signal(w.signals.acquire)
 	leases := w.held()
 	for _, l := range leases {
 		l.wake()

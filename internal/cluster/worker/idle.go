@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"time"
+
+	"github.com/drey-sampler/drey/internal/system/concurrent"
 )
 
 // idleCheckInterval is the interval between checks for work.
@@ -25,7 +27,7 @@ func (w *worker) registerInTime(ctx context.Context) error {
 
 // exitWhenIdle drains the worker once it has been idle for Config.Idle, which frees the machine for its other users.
 func (w *worker) exitWhenIdle(ctx context.Context) error {
-	for since := time.Now(); w.cfg.Idle > 0 && waitFor(ctx, nil, idleCheckInterval); {
+	for since := time.Now(); w.cfg.Idle > 0 && concurrent.Await(ctx, nil, idleCheckInterval); {
 		if len(w.held()) > 0 || w.peers.active() {
 			since = time.Now()
 		}

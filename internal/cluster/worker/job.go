@@ -174,7 +174,7 @@ func (w *worker) call(ctx context.Context, call task.Call, poll func()) (any, er
 			return err
 		})
 	}()
-	for waitFor(ctx, done, jobPoll) {
+	for concurrent.Await(ctx, done, jobPoll) {
 		select {
 		case <-done:
 			if call.Planner != nil && w.halted.Load() { // it may have failed because it was cut off

@@ -68,7 +68,7 @@ func (w *worker) handle(m transport.Sealed) {
 	case *transport.Decision:
 		if m.Version == 0 { // it announces a run
 			w.signals.offered.Store(true)
-			signal(w.signals.acquire)
+			concurrent.Signal(w.signals.acquire)
 			return
 		}
 		w.runs.addDecision(m)

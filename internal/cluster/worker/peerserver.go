@@ -234,7 +234,7 @@ func (g *peerServer) manage(ctx context.Context, key servedKey, x *servedRun) {
 	x.run, x.answer, x.err = r, answer, err
 	x.mu.Unlock()
 	if err != nil {
-		waitFor(ctx, nil, tasksIdleTime) // for the requester to fetch the error. It may have gone on without this worker
+		concurrent.Await(ctx, nil, tasksIdleTime) // for the requester to fetch the error. It may have gone on without this worker
 		g.forget(key, x)
 		return
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/execute/task"
+	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -40,7 +41,7 @@ func (p *plannerLink) setReport(r task.Report) {
 		r.Notes = nil
 	}
 	p.report.Store(&r)
-	signal(p.changed)
+	concurrent.Signal(p.changed)
 }
 
 // minReportInterval bounds the rate of a planner's reports. Clients poll for them no faster.
@@ -48,7 +49,7 @@ const minReportInterval = 50 * time.Millisecond
 
 // sendReports sends the latest report whenever it changes, and repeats it for a new leader.
 func (p *plannerLink) sendReports(ctx context.Context) {
-	for waitFor(ctx, p.changed, heartbeatInterval) {
+	for concurrent.Await(ctx, p.changed, heartbeatInterval) {
 		report := p.report.Load()
 		if report == nil {
 			continue
@@ -60,7 +61,7 @@ func (p *plannerLink) sendReports(ctx context.Context) {
 		}
 		m := &transport.Derive{Command: p.w.command(), Lease: p.lease.LeaseRef, Report: text}
 		_, _ = ask[*transport.Done](ctx, p.w, m) // the next report replaces a lost one
-		waitFor(ctx, nil, minReportInterval)
+		concurrent.Await(ctx, nil, minReportInterval)
 	}
 }
 

@@ -38,7 +38,7 @@ func (x *recruiter) recruit(ctx context.Context) {
 	x.slots = map[transport.PartyID]int{}
 	x.skipped = map[transport.PartyID]time.Time{}
 	defer x.employed.Wait()
-	for x.enlist(ctx); waitFor(ctx, x.lost, pollInterval); {
+	for x.enlist(ctx); concurrent.Await(ctx, x.lost, pollInterval); {
 		x.enlist(ctx)
 	}
 }
@@ -115,5 +115,5 @@ func (x *recruiter) leave(ctx context.Context, name transport.PartyID, cause err
 		pause = pollInterval
 	}
 	x.skipped[name] = time.Now().Add(pause)
-	signal(x.lost)
+	concurrent.Signal(x.lost)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -13,7 +14,7 @@ const renewalsPerTTL = 5
 // renew renews all leases several times per TTL, and on request.
 func (w *worker) renew(ctx context.Context) error {
 	pause := defaultPause
-	for waitFor(ctx, w.signals.renew, pause) {
+	for concurrent.Await(ctx, w.signals.renew, pause) {
 		w.mu.Lock()
 		pause = max(w.duration/renewalsPerTTL, minPause)
 		w.mu.Unlock()
@@ -27,7 +28,7 @@ func (w *worker) renew(ctx context.Context) error {
 }
 
 // requestRenewal asks for an immediate renewal.
-func (w *worker) requestRenewal() { signal(w.signals.renew) }
+func (w *worker) requestRenewal() { concurrent.Signal(w.signals.renew) }
 
 // renewAll renews all held leases and reports whether the coordinator replied in time.
 func (w *worker) renewAll(ctx context.Context, limit time.Duration) bool {

@@ -23,13 +23,13 @@ func (w *worker) watchResident(ctx context.Context) error {
 	for limit > 0 && concurrent.Sleep(ctx, residentPoll) == nil {
 		if len(w.held()) == 0 {
 			told = 0
-			waitFor(ctx, w.signals.leased, maxPause)
+			concurrent.Await(ctx, w.signals.leased, maxPause)
 			continue
 		}
 		now := memoryBytes()
 		if told = min(told, now); now > limit/2 && now-told >= limit/residentSteps {
 			told = now
-			signal(w.signals.heartbeat)
+			concurrent.Signal(w.signals.heartbeat)
 		}
 	}
 	return nil

@@ -17,6 +17,7 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/job"
+	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/internal/system/trouble"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -186,7 +187,7 @@ func (w *worker) noteTrouble(ctx context.Context, g *transport.Grant, err error)
 	t := w.troubleOf(err)
 	if t != nil {
 		w.troubles.record(w.sourceOf(ctx, g), g.Lease, t)
-		signal(w.signals.heartbeat)
+		concurrent.Signal(w.signals.heartbeat)
 	}
 	return t
 }
@@ -196,7 +197,7 @@ func (w *worker) recallTrouble(ctx context.Context, g *transport.Grant) *trouble
 	if len(w.troubles.list()) == 0 {
 		return nil
 	}
-	defer signal(w.signals.heartbeat)
+	defer concurrent.Signal(w.signals.heartbeat)
 	return w.troubles.recall(w.sourceOf(ctx, g), g.Lease)
 }
 

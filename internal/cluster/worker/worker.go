@@ -14,6 +14,7 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/watchdog"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/job"
+	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -61,13 +62,6 @@ type signals struct {
 	leased         chan struct{} // a lease has begun
 	draining       atomic.Bool
 	offered        atomic.Bool // a run has been announced since the acquire loop last woke
-}
-
-func signal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
 }
 
 // Run leases and samples packs until ctx ends or the coordinator drains the worker. It then releases its leases within
@@ -147,7 +141,7 @@ func newWorker(t transport.Transport, cfg Config) (*worker, error) {
 			leased:    make(chan struct{}, 1),
 		},
 	}
-	w.runs = &runs{prepare: w.prepare, memory: &w.memory, prepared: func() { signal(w.signals.heartbeat) }}
+	w.runs = &runs{prepare: w.prepare, memory: &w.memory, prepared: func() { concurrent.Signal(w.signals.heartbeat) }}
 	w.peers = peerServer{w: w, list: map[servedKey]*servedRun{}, calls: map[transport.Command]*rowsCall{}}
 	w.slots = newSlots(cfg.Slots, w.runs, &w.memory)
 	w.memory = memory{limit: cfg.MemoryLimit, evict: w.evict, accounts: map[*run]*account{}}
@@ -231,7 +225,7 @@ func (w *worker) find(ref transport.LeaseRef) *lease {
 
 // startLease starts work on a new lease.
 func (w *worker) startLease(ctx context.Context, g *transport.Grant, asked time.Time, reply *transport.LeaseReply) {
-	l := newLease(ctx, g, asked, time.Duration(reply.DurationMillis)*time.Millisecond, func() { signal(w.signals.acquire) })
+	l := newLease(ctx, g, asked, time.Duration(reply.DurationMillis)*time.Millisecond, func() { concurrent.Signal(w.signals.acquire) })
 	l.adopt = slices.Contains(reply.Moved, g.Lease.Run)
 	l.countsLostDevices = slices.Contains(reply.Features, feature.LostDevices)
 	w.refusesCosts.Store(!slices.Contains(reply.Features, feature.Costs))
@@ -271,7 +265,7 @@ func (w *worker) runLease(l *lease) {
 	w.leases = slices.DeleteFunc(w.leases, func(x *lease) bool { return x == l })
 	w.mu.Unlock()
 	w.reportEnd(l)
-	signal(w.signals.acquire)
+	concurrent.Signal(w.signals.acquire)
 }
 
 // failureOf returns the cause of a lease that an error ends, and remembers a trouble or the loss of the device.

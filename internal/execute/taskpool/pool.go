@@ -54,10 +54,7 @@ func (p *Pool) Add(x *Executor) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.executors = append(p.executors, x)
-	select {
-	case p.joined <- struct{}{}:
-	default:
-	}
+	concurrent.Signal(p.joined)
 }
 
 // Remove gives an executor no further tasks.

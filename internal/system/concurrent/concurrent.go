@@ -66,3 +66,23 @@ func Sleep(ctx context.Context, d time.Duration) error {
 		return context.Cause(ctx)
 	}
 }
+
+// Signal sends on a channel unless it is full. With a capacity of 1, repeated signals coalesce.
+func Signal(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
+}
+
+// Await waits for a signal for at most limit, and reports whether ctx is still live. signal may be nil.
+func Await(ctx context.Context, signal <-chan struct{}, limit time.Duration) bool {
+	t := time.NewTimer(limit)
+	defer t.Stop()
+	select {
+	case <-signal:
+	case <-t.C:
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
+}

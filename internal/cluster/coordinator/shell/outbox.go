@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/execute/task"
+	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -33,10 +34,7 @@ func (o *outbox) put(m transport.Sealed) {
 		o.lost++
 	}
 	o.mu.Unlock()
-	select {
-	case o.ready <- struct{}{}:
-	default:
-	}
+	concurrent.Signal(o.ready)
 }
 
 func (o *outbox) take() (messages []transport.Sealed, lost int) {

@@ -12,6 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/store"
+	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -20,10 +21,7 @@ const upkeepInterval = time.Second
 
 // changed has the requests looked at soon.
 func (s *requestService) changed() {
-	select {
-	case s.wake <- struct{}{}:
-	default:
-	}
+	concurrent.Signal(s.wake)
 }
 
 // keepUpRequests looks after all requests until ctx ends.
