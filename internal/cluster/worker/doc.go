@@ -4,9 +4,9 @@
 // A worker holds one lease per pack for as long as it keeps renewing it (acquire.go, renew.go). It samples each pack in
 // blocks, each starting from the final state of the previous one (sampler.go), and publishes them (sender.go); by
 // default at most four blocks per pack are uncommitted. Packs share the worker's cores by weighted fair queuing
-// (scheduler.go). Workers can also split a pass over a large data set between them (dataparallel.go, partition.go), run
-// each other's tasks (recruiter.go), and compute pure jobs such as the fit of a transport map (job.go). A worker whose storage,
-// disk or memory fails hands its work over (troubles.go).
+// (scheduler.go). Workers can also share passes over rows and each other's tasks (host.go, package peers), and compute pure
+// jobs such as the fit of a transport map (job.go). A worker whose storage, disk or memory fails hands its work over
+// (troubles.go).
 //
 // One run cannot take a worker down. Its memory is accounted for before it is allocated (memory.go, footprint.go), its
 // packs are split to fit in a device (devicememory.go), and its programs are interrupted when its leases end or a loop

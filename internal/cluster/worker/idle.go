@@ -28,7 +28,7 @@ func (w *worker) registerInTime(ctx context.Context) error {
 // exitWhenIdle drains the worker once it has been idle for Config.Idle, which frees the machine for its other users.
 func (w *worker) exitWhenIdle(ctx context.Context) error {
 	for since := time.Now(); w.cfg.Idle > 0 && concurrent.Await(ctx, nil, idleCheckInterval); {
-		if len(w.held()) > 0 || w.peers.active() {
+		if len(w.held()) > 0 || w.server.Active() {
 			since = time.Now()
 		}
 		if time.Since(since) >= w.cfg.Idle {
@@ -38,11 +38,4 @@ func (w *worker) exitWhenIdle(ctx context.Context) error {
 		}
 	}
 	return nil
-}
-
-// active reports whether any run is being served for other workers.
-func (g *peerServer) active() bool {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	return len(g.list) > 0
 }

@@ -95,7 +95,7 @@ func (w *worker) jobBlock(l *lease, r *run) (*outgoingBlock, error) {
 		Threads: func(bytesEach int64) (int, error) { return w.reserveThreads(l.ctx, r, bytesEach) },
 	}
 	if r.sharing != nil {
-		call.Rows = r.sharing.rows
+		call.Rows = r.sharing.Team
 	}
 	if id := task.CompanionOf(r.manifest); id != "" {
 		call.Companion = func(ctx context.Context, result any) error { return w.awaitJob(ctx, id, result) }

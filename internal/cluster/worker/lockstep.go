@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/cluster/worker/peers"
 	"github.com/drey-sampler/drey/internal/execute/taskpool"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/lockstep"
@@ -18,7 +19,7 @@ import (
 )
 
 // This file drives a lockstep warmup, as part of the first block of a run's first pack. The tasks of its rounds run on
-// this worker's slots and on those of its peers (recruiter.go). Nothing is stored until the warmup ends:
+// this worker's slots and on those of its peers (peers.Recruiter). Nothing is stored until the warmup ends:
 // after a failure, the pack's next lease repeats it with the same bits.
 
 // isLockstep reports whether the run's chains warm up in lockstep.
@@ -50,8 +51,8 @@ func (w *worker) warmUp(l *lease, r *run, made *block) error {
 	if missing := batches*w.coresPerTask(r) - w.cfg.Slots; w.cfg.Share && missing > 0 {
 		ctx, stop := context.WithCancel(l.ctx)
 		defer stop()
-		x := &recruiter{w: w, run: r, grant: l.grant, pool: d.pool, what: "the warmup", lanes: r.lanes(), wanted: missing}
-		w.holds.Go(func() { x.recruit(ctx) })
+		x := &peers.Recruiter{Worker: w.peers, Grant: l.grant, Pool: d.pool, What: "the warmup", Lanes: r.lanes(), Wanted: missing}
+		w.holds.Go(func() { x.Recruit(ctx) })
 	}
 	last := time.Now()
 	decision, progress, err := r.program.WarmUp(l.ctx, chain.Ensemble{Chains: int(chains), Starts: r.job.Starts, Threads: w.cfg.Slots, OnRound: func(p lockstep.Progress) {

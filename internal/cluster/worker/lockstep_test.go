@@ -178,8 +178,7 @@ var quick = worker.Config{Slots: 4, GradientTime: 5 * time.Millisecond}
 func TestLockstepWorkers(t *testing.T) {
 	x := newLockstepRun(t)
 	t.Run("one", func(t *testing.T) { x.on(t, func(c *crew) { c.start(quick, "a") }, nil) })
-	t.Run("packs of 3, small messages", func(t *testing.T) {
-		worker.SetCallPiece(t, 400)
+	t.Run("packs of 3", func(t *testing.T) {
 		x := x
 		x.cfg.Batch = 3
 		c := x.on(t, func(c *crew) { c.start(worker.Config{Slots: 2, GradientTime: time.Millisecond}, "a", "b", "c") }, nil)

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/drey-sampler/drey/internal/cluster/worker/peers"
 	"github.com/drey-sampler/drey/internal/execute/taskpool"
 	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
@@ -34,8 +35,8 @@ func (w *worker) shareReplicas(r *run, g *transport.Grant) (*replicaMap, error) 
 	m.pool = taskpool.New(MaxSlots, &taskpool.Executor{Run: m.runHere, Capacity: w.cfg.Slots})
 	ctx, stop := context.WithCancel(context.Background())
 	m.stop = stop
-	x := &recruiter{w: w, run: r, grant: g, pool: m.pool, what: "the replicas", lanes: 1}
-	m.recruiting.Go(func() { x.recruit(ctx) })
+	x := &peers.Recruiter{Worker: w.peers, Grant: g, Pool: m.pool, What: "the replicas", Lanes: 1}
+	m.recruiting.Go(func() { x.Recruit(ctx) })
 	return m, nil
 }
 

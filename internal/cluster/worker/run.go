@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/cluster/worker/peers"
 	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/execute/task"
@@ -40,7 +41,7 @@ type run struct {
 	program        *chain.Program
 	deferred       *deferredSampler   // nil if program was compiled with the rest
 	releaseProgram func() error       // releases the cached program after this run's is closed; nil if it is not from the cache
-	sharing        *sharing           // splits passes over rows between workers; nil if there are none or no peers
+	sharing        *peers.Sharing     // splits passes over rows between workers; nil if there are none or no peers
 	replicas       *replicaMap        // likewise for replicas
 	rounds         roundPrograms      // of a lockstep warmup
 	compileTime    time.Duration      // compile time
@@ -172,9 +173,9 @@ func (w *worker) compileRun(r *run, g *transport.Grant) (err error) {
 		if r.sharing, err = w.share(r, g); err != nil {
 			return err
 		}
-		cfg.Pass = r.sharing.sums
+		cfg.Pass = r.sharing.Sums
 		if cfg.Rows != nil {
-			cfg.Rows = r.sharing.rows
+			cfg.Rows = r.sharing.Team
 		}
 	}
 	compile := func() error { return w.compileSampler(r, cfg, told, wanted) }

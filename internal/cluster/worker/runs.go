@@ -121,7 +121,7 @@ func (rs *runs) close(r *run) error {
 	drop := rs.unused(idleRuns)
 	rs.mu.Unlock()
 	if rests && !slices.Contains(drop, r) {
-		return errors.Join(r.sharing.rest(), rs.free(drop)) // its rows may occupy most of the memory
+		return errors.Join(r.sharing.Rest(), rs.free(drop)) // its rows may occupy most of the memory
 	}
 	return rs.free(drop)
 }

@@ -22,7 +22,7 @@ func (w *worker) sample(l *lease) error {
 	}
 	defer func() { w.logError(l, w.runs.close(r)) }()
 	if r.sharing != nil {
-		concurrent.Signal(r.sharing.leased)
+		r.sharing.Leased()
 	}
 	if r.isJob() {
 		return w.computeJob(l, r)

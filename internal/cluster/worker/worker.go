@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/feature"
+	"github.com/drey-sampler/drey/internal/cluster/worker/peers"
 	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/execute/watchdog"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
@@ -28,7 +29,8 @@ type worker struct {
 	runs         *runs
 	programs     programCache
 	slots        *slots
-	peers        peerServer
+	peers        *peers.Worker
+	server       *peers.Server
 	memory       memory
 	packings     packings
 	counters     counters
@@ -78,9 +80,11 @@ func Run(ctx context.Context, t transport.Transport, cfg Config) error {
 	if err != nil {
 		return err
 	}
-	w.peers.subscribeEarly(ctx)
+	if cfg.Share {
+		w.server.SubscribeEarly(ctx)
+	}
 	if err := w.registerInTime(ctx); err != nil {
-		w.logError(nil, w.peers.closeEarly())
+		w.logError(nil, w.server.CloseEarly())
 		if ctx.Err() != nil {
 			return nil
 		}
@@ -142,7 +146,8 @@ func newWorker(t transport.Transport, cfg Config) (*worker, error) {
 		},
 	}
 	w.runs = &runs{prepare: w.prepare, memory: &w.memory, prepared: func() { concurrent.Signal(w.signals.heartbeat) }}
-	w.peers = peerServer{w: w, list: map[servedKey]*servedRun{}, calls: map[transport.Command]*rowsCall{}}
+	w.peers = &peers.Worker{Name: cfg.Name, Slots: cfg.Slots, Transport: t, Log: cfg.Log, Command: w.command, HoldsLease: w.holdsLease}
+	w.server = peers.NewServer(w.peers, host{w})
 	w.slots = newSlots(cfg.Slots, w.runs, &w.memory)
 	w.memory = memory{limit: cfg.MemoryLimit, evict: w.evict, accounts: map[*run]*account{}}
 	return w, nil
@@ -161,7 +166,7 @@ func (w *worker) servePeers(ctx context.Context) error {
 	if !w.cfg.Share {
 		return nil
 	}
-	return w.peers.run(ctx)
+	return w.server.Run(ctx)
 }
 
 // command returns the identifier for a new request.

@@ -1,4 +1,4 @@
-package worker
+package peers
 
 // This file is a peer's side of transport.CallRows.
 
@@ -16,7 +16,7 @@ type rowsCall struct {
 	end     func()      // cancels and forgets it
 	timeout *time.Timer // ends it if its requester is gone
 	size    int         // of the whole input
-	input   []byte      // guarded by peerServer.mu
+	input   []byte      // guarded by Server.mu
 
 	done   chan struct{} // closed once the fields below are set
 	output []byte
@@ -27,7 +27,7 @@ type rowsCall struct {
 const presizedPieces = 16
 
 // callRows handles a request of a call.
-func (g *peerServer) callRows(ctx context.Context, m *transport.CallRows) (transport.Message, error) {
+func (g *Server) callRows(ctx context.Context, m *transport.CallRows) (transport.Message, error) {
 	c, started, err := g.receive(ctx, m)
 	if err != nil || !started {
 		return &transport.CallResult{}, err
@@ -48,7 +48,7 @@ func (g *peerServer) callRows(ctx context.Context, m *transport.CallRows) (trans
 }
 
 // receive adds a request's input to its call, and starts the call once that is complete.
-func (g *peerServer) receive(ctx context.Context, m *transport.CallRows) (c *rowsCall, started bool, err error) {
+func (g *Server) receive(ctx context.Context, m *transport.CallRows) (c *rowsCall, started bool, err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if c = g.calls[m.Call]; c == nil {
@@ -78,7 +78,7 @@ func (g *peerServer) receive(ctx context.Context, m *transport.CallRows) (c *row
 }
 
 // newCall registers a call. The caller holds mu.
-func (g *peerServer) newCall(ctx context.Context, id transport.Command) *rowsCall {
+func (g *Server) newCall(ctx context.Context, id transport.Command) *rowsCall {
 	ctx, cancel := context.WithCancel(ctx)
 	c := &rowsCall{ctx: ctx, done: make(chan struct{})}
 	c.end = func() {

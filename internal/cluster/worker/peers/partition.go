@@ -1,4 +1,4 @@
-package worker
+package peers
 
 // This file chooses the workers that share the passes of a run, and their ranges. A new division takes effect only once all of
 // its members have loaded their ranges. The exceptions are the first, and those during a job's first pass, which loads them anyway.
@@ -32,7 +32,7 @@ type member struct {
 	weight int // 0 only for this worker, if it is left out
 }
 
-// partition is the state of a sharing's division. Only its poll uses it.
+// partition is the state of a Sharing's division. Only its poll uses it.
 type partition struct {
 	proposed []member  // the division that is being prepared
 	since    time.Time // when that was first proposed
@@ -41,7 +41,7 @@ type partition struct {
 }
 
 // repartition takes a step towards the division that the coordinator's list calls for.
-func (s *sharing) repartition(ctx context.Context, list *transport.SharerList) error {
+func (s *Sharing) repartition(ctx context.Context, list *transport.SharerList) error {
 	wanted := s.candidates(list)
 	s.mu.Lock()
 	current := s.members
@@ -60,12 +60,12 @@ func (s *sharing) repartition(ctx context.Context, list *transport.SharerList) e
 			x.waiting = time.Now()
 		}
 		opening := len(open) < len(s.candidates(list)) // without those that have just failed
-		if opening && time.Since(x.waiting) < openGrace+2*s.openTime {
+		if opening && time.Since(x.waiting) < openGrace+2*s.OpenTime {
 			return nil
 		}
 		return s.use(open)
 	}
-	if passes, _ := s.rows.Made(); passes == 0 && s.run.isJob() { // a survey or a validation has no other pass to join
+	if passes, _ := s.Team.Made(); passes == 0 && s.isJob() { // a survey or a validation has no other pass to join
 		if slices.Equal(open, current) {
 			return nil
 		}
@@ -84,7 +84,7 @@ func (s *sharing) repartition(ctx context.Context, list *transport.SharerList) e
 		return s.use(open)
 	}
 	for _, m := range open {
-		isNew := m.name != s.w.cfg.Name && !slices.ContainsFunc(current, func(c member) bool { return c.name == m.name })
+		isNew := m.name != s.w.Name && !slices.ContainsFunc(current, func(c member) bool { return c.name == m.name })
 		if isNew && !slices.Contains(ready, m) && time.Since(x.since) > joinGrace {
 			s.skipPeer(m.name, errStillLoading)
 		}
@@ -96,18 +96,18 @@ var errStillLoading = errors.New("it is still loading its rows")
 
 // candidates returns this worker and the listed ones that are neither left out nor have failed recently, in the order of the
 // list. It returns only this one if sharing is not worthwhile.
-func (s *sharing) candidates(list *transport.SharerList) (out []member) {
+func (s *Sharing) candidates(list *transport.SharerList) (out []member) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for i, x := range list.Workers {
 		m := member{name: x.Worker, slots: max(1, int(x.Slots)), weight: weightOf(list, i)}
 		isUsable := s.slow && m.weight > 0 && time.Now().After(s.skipped[m.name])
-		if m.name == s.w.cfg.Name || isUsable {
+		if m.name == s.w.Name || isUsable {
 			out = append(out, m)
 		}
 	}
-	if !slices.ContainsFunc(out, func(m member) bool { return m.name == s.w.cfg.Name }) { // the coordinator has not heard from it yet
-		return []member{{name: s.w.cfg.Name, slots: s.w.cfg.Slots, weight: 1}}
+	if !slices.ContainsFunc(out, func(m member) bool { return m.name == s.w.Name }) { // the coordinator has not heard from it yet
+		return []member{{name: s.w.Name, slots: s.w.Slots, weight: 1}}
 	}
 	return out
 }
@@ -121,29 +121,29 @@ func weightOf(list *transport.SharerList, i int) int {
 }
 
 // team returns a division as package team takes it.
-func (s *sharing) team(members []member) []team.Member {
+func (s *Sharing) team(members []member) []team.Member {
 	out := make([]team.Member, len(members))
 	for i, m := range members {
 		out[i] = team.Member{Weight: m.weight, Threads: m.slots}
-		if m.name != s.w.cfg.Name {
+		if m.name != s.w.Name {
 			out[i].Peer = s.peer(m.name)
 		}
 	}
 	return out
 }
 
-func (s *sharing) peer(name transport.PartyID) peer {
-	return peer{w: s.w, run: s.run, grant: s.grant, name: name}
+func (s *Sharing) peer(name transport.PartyID) peer {
+	return peer{w: s.w, grant: s.grant, name: name}
 }
 
-func (s *sharing) ranges(members []member) []pass.Range { return s.rows.Ranges(s.team(members)) }
+func (s *Sharing) ranges(members []member) []pass.Range { return s.Team.Ranges(s.team(members)) }
 
 // hold asks each member to open the run and to load its range, and returns those that have. Peers that fail are skipped.
-func (s *sharing) hold(ctx context.Context, members []member, ranges []pass.Range) (ready []member) {
+func (s *Sharing) hold(ctx context.Context, members []member, ranges []pass.Range) (ready []member) {
 	isReady := make([]bool, len(members))
 	var all sync.WaitGroup
 	for i, m := range members {
-		if m.name == s.w.cfg.Name {
+		if m.name == s.w.Name {
 			isReady[i], _ = s.load(ranges[i].List()) // an error in the data recurs in a pass
 			continue
 		}
@@ -164,11 +164,11 @@ func (s *sharing) hold(ctx context.Context, members []member, ranges []pass.Rang
 }
 
 // use switches to a division.
-func (s *sharing) use(members []member) error {
-	self := slices.IndexFunc(members, func(m member) bool { return m.name == s.w.cfg.Name })
+func (s *Sharing) use(members []member) error {
+	self := slices.IndexFunc(members, func(m member) bool { return m.name == s.w.Name })
 	own := s.ranges(members)[self].List()
-	if s.sums != nil && s.begun.Load() {
-		if err := s.sums.Keep(own); err != nil {
+	if s.Sums != nil && s.begun.Load() {
+		if err := s.Sums.Keep(own); err != nil {
 			return err
 		}
 	}
@@ -176,17 +176,17 @@ func (s *sharing) use(members []member) error {
 	s.mu.Lock()
 	s.members = members
 	s.mu.Unlock()
-	s.rows.Use(s.team(members))
+	s.Team.Use(s.team(members))
 	s.begun.Store(true)
 	s.partition.reminded = time.Time{}
-	s.w.cfg.Log.Info("passes over the rows are shared", "run", s.run.id, "workers", len(members), "own", len(own))
+	s.w.Log.Info("passes over the rows are shared", "run", s.run, "workers", len(members), "own", len(own))
 	return nil
 }
 
 // skipPeer excludes a peer for peerBackoff.
-func (s *sharing) skipPeer(name transport.PartyID, err error) {
-	s.w.cfg.Log.Info("peer excluded from passes over the rows", "run", s.run.id, "other", name, "reason", err)
-	s.w.reportOverdue(s.ctx, s.run.id, name, err)
+func (s *Sharing) skipPeer(name transport.PartyID, err error) {
+	s.w.Log.Info("peer excluded from passes over the rows", "run", s.run, "other", name, "reason", err)
+	s.w.reportOverdue(s.ctx, s.run, name, err)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.skipped[name] = time.Now().Add(peerBackoff)

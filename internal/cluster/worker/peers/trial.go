@@ -1,4 +1,4 @@
-package worker
+package peers
 
 // This file gives the peers that are left out for their speed a part of a pass now and then, for which nobody waits. They
 // report their times as always, and the coordinator lets them back once those are good.
@@ -24,14 +24,14 @@ const (
 )
 
 // scheduleTrials starts the trials that are due.
-func (s *sharing) scheduleTrials(ctx context.Context, list *transport.SharerList) {
+func (s *Sharing) scheduleTrials(ctx context.Context, list *transport.SharerList) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for i, x := range list.Workers {
 		due, isKnown := s.trials[x.Worker]
 		switch {
 		case isKnown && due.IsZero(): // it is under way
-		case weightOf(list, i) > 0 || x.Worker == s.w.cfg.Name || !s.slow:
+		case weightOf(list, i) > 0 || x.Worker == s.w.Name || !s.slow:
 			delete(s.trials, x.Worker)
 		case !isKnown:
 			s.trials[x.Worker] = time.Now().Add(trialPause)
@@ -39,7 +39,7 @@ func (s *sharing) scheduleTrials(ctx context.Context, list *transport.SharerList
 			s.trials[x.Worker] = time.Time{}
 			s.background.Go(func() {
 				err := concurrent.Guard(func() error { return s.try(ctx, x.Worker, s.trialRange(list, i)) })
-				s.w.reportOverdue(ctx, s.run.id, x.Worker, err)
+				s.w.reportOverdue(ctx, s.run, x.Worker, err)
 				s.mu.Lock()
 				defer s.mu.Unlock()
 				s.trials[x.Worker] = time.Now().Add(trialPause)
@@ -49,22 +49,22 @@ func (s *sharing) scheduleTrials(ctx context.Context, list *transport.SharerList
 }
 
 // trialRange returns the range that a listed worker would own if all were at full speed.
-func (s *sharing) trialRange(list *transport.SharerList, i int) pass.Range {
+func (s *Sharing) trialRange(list *transport.SharerList, i int) pass.Range {
 	members := make([]team.Member, len(list.Workers))
 	for k, x := range list.Workers {
 		members[k].Weight = max(1, int(x.Slots))
 	}
-	return s.rows.Ranges(members)[i]
+	return s.Team.Ranges(members)[i]
 }
 
 // try has a peer repeat the latest pass for a while.
-func (s *sharing) try(ctx context.Context, name transport.PartyID, part pass.Range) error {
+func (s *Sharing) try(ctx context.Context, name transport.PartyID, part pass.Range) error {
 	p := s.peer(name) // its first call opens the run
-	if err := s.rows.Try(ctx, p, part); err != nil {
+	if err := s.Team.Try(ctx, p, part); err != nil {
 		return err
 	}
 	for n, began := 0, time.Now(); (n < trialPasses || time.Since(began) < trialTime) && s.isLeftOut(name); n++ {
-		if err := s.rows.Try(ctx, p, part); err != nil {
+		if err := s.Team.Try(ctx, p, part); err != nil {
 			return err
 		}
 	}
@@ -72,7 +72,7 @@ func (s *sharing) try(ctx context.Context, name transport.PartyID, part pass.Ran
 }
 
 // isLeftOut reports whether this worker makes passes without a peer.
-func (s *sharing) isLeftOut(name transport.PartyID) bool {
+func (s *Sharing) isLeftOut(name transport.PartyID) bool {
 	if !s.isLeased() {
 		return false
 	}

@@ -1,4 +1,4 @@
-package worker
+package peers
 
 // This file loads the shards that a worker is about to own, while the passes go on.
 
@@ -14,7 +14,7 @@ import (
 // loadBatch is how many shards are prepared between two passes. A resource bound.
 const loadBatch = 16
 
-// loader is the state of a sharing's loading.
+// loader is the state of a Sharing's loading.
 type loader struct {
 	mu      sync.Mutex // guards the fields below
 	loaded  map[int]bool
@@ -23,7 +23,7 @@ type loader struct {
 }
 
 // load reports whether the shards of an ascending list are loaded, and otherwise starts loading them.
-func (s *sharing) load(list []int) (ready bool, err error) {
+func (s *Sharing) load(list []int) (ready bool, err error) {
 	if len(list) == 0 {
 		return true, nil
 	}
@@ -40,7 +40,9 @@ func (s *sharing) load(list []int) (ready bool, err error) {
 		x.loading = true
 		s.background.Go(func() {
 			err := concurrent.Guard(func() error { return s.prepare(s.ctx, list) })
-			s.w.handOver(s.ctx, s.run, s.grant, err)
+			if err != nil {
+				s.Failed(err)
+			}
 			x.mu.Lock()
 			defer x.mu.Unlock()
 			x.loading, x.err = false, err
@@ -53,47 +55,46 @@ func (s *sharing) load(list []int) (ready bool, err error) {
 }
 
 // prepare brings shards to the disk, which does not hold up the passes, and then into memory as far as they fit.
-func (s *sharing) prepare(ctx context.Context, list []int) error {
-	defer s.run.watchdog.Hold()()
-	if s.rows.Before != nil {
-		if err := s.rows.Before(ctx, 0); err != nil {
+func (s *Sharing) prepare(ctx context.Context, list []int) error {
+	defer s.Watchdog.Hold()()
+	if s.Before != nil {
+		if err := s.Before(ctx, 0); err != nil {
 			return err
 		}
 	}
-	if list[len(list)-1] >= s.rows.Count() {
+	if list[len(list)-1] >= s.Team.Count() {
 		return errNoSuchShard
 	}
-	if err := shards.Load(ctx, s.rows.Table, list[0], list[len(list)-1]+1); err != nil {
+	if err := shards.Load(ctx, s.Team.Table, list[0], list[len(list)-1]+1); err != nil {
 		return err
 	}
-	if shards.CacheOf(s.rows.Table) != nil {
-		s.w.troubles.clear(s.run.id)
+	if shards.CacheOf(s.Team.Table) != nil {
+		s.Loaded()
 	}
-	if s.sums == nil { // a job's functions are yet to come
+	if s.isJob() { // a job's functions are yet to come
 		return nil
 	}
-	if err := s.sums.Keep(list); err != nil {
+	if err := s.Sums.Keep(list); err != nil {
 		return err
 	}
 	for some := range slices.Chunk(list, loadBatch) {
-		if err := s.sums.Prepare(ctx, some); err != nil {
+		if err := s.Sums.Prepare(ctx, some); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// probe reads a shard, to learn whether a trouble has passed.
-func (s *sharing) probe(ctx context.Context) error {
-	if s.rows.Before != nil {
-		if err := s.rows.Before(ctx, 0); err != nil {
+// Probe reads a shard, to learn whether a trouble has passed.
+func (s *Sharing) Probe(ctx context.Context) error {
+	if s.Before != nil {
+		if err := s.Before(ctx, 0); err != nil {
 			return err
 		}
 	}
-	x, err := s.rows.Table.Read(ctx, 0)
+	x, err := s.Team.Table.Read(ctx, 0)
 	if err == nil {
 		x.Release()
-		s.w.troubles.probed(s.run.id)
 	}
 	return err
 }

@@ -1,4 +1,4 @@
-package worker
+package peers
 
 // This file keeps peers in a taskpool.Pool: that of a lockstep warmup, or that of a run's replicas.
 
@@ -13,16 +13,15 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// recruiter adds workers of the same replay class to a pool while this worker has a lease of the run.
-type recruiter struct {
-	w     *worker
-	run   *run
-	grant *transport.Grant
-	pool  *taskpool.Pool
-	what  string // names the work in logs
-	lanes int    // the tasks that a slot runs at once
-	// wanted is how many slots of peers a round can use. They may be any workers'. 0 means the worker's group, as for rows.
-	wanted int
+// Recruiter adds workers of the same replay class to a pool while this worker has a lease of the run.
+type Recruiter struct {
+	Worker *Worker
+	Grant  *transport.Grant // of the run
+	Pool   *taskpool.Pool
+	What   string // names the work in logs
+	Lanes  int    // the tasks that a slot runs at once
+	// Wanted is how many slots of peers a round can use. They may be any workers'. 0 means the worker's group, as for rows.
+	Wanted int
 
 	lost     chan struct{} // capacity 1; signals that a peer has failed
 	employed sync.WaitGroup
@@ -32,8 +31,8 @@ type recruiter struct {
 	skipped map[transport.PartyID]time.Time // peers to skip, and until when
 }
 
-// recruit runs until ctx ends.
-func (x *recruiter) recruit(ctx context.Context) {
+// Recruit runs until ctx ends.
+func (x *Recruiter) Recruit(ctx context.Context) {
 	x.lost = make(chan struct{}, 1)
 	x.slots = map[transport.PartyID]int{}
 	x.skipped = map[transport.PartyID]time.Time{}
@@ -44,23 +43,23 @@ func (x *recruiter) recruit(ctx context.Context) {
 }
 
 // isFull reports whether the pool needs no further peer. The caller holds mu.
-func (x *recruiter) isFull() bool {
+func (x *Recruiter) isFull() bool {
 	total := 0
 	for _, slots := range x.slots {
 		total += slots
 	}
-	return x.wanted > 0 && total >= x.wanted
+	return x.Wanted > 0 && total >= x.Wanted
 }
 
 // enlist employs peers while slots are missing.
-func (x *recruiter) enlist(ctx context.Context) {
+func (x *Recruiter) enlist(ctx context.Context) {
 	x.mu.Lock()
 	full := x.isFull()
 	x.mu.Unlock()
-	if full || !x.w.holdsLease(x.run.id) {
+	if full || !x.Worker.HoldsLease(x.Grant.Lease.Run) {
 		return
 	}
-	reply, err := x.w.askSharers(ctx, &transport.Sharers{Run: x.run.id, All: x.wanted > 0})
+	reply, err := x.Worker.askSharers(ctx, &transport.Sharers{Run: x.Grant.Lease.Run, All: x.Wanted > 0})
 	if err != nil { // there may be no leader now
 		return
 	}
@@ -68,7 +67,7 @@ func (x *recruiter) enlist(ctx context.Context) {
 	defer x.mu.Unlock()
 	for i, p := range reply.Workers {
 		isUsable := weightOf(reply, i) > 0 && !time.Now().Before(x.skipped[p.Worker])
-		if x.isFull() || p.Worker == x.w.cfg.Name || x.slots[p.Worker] > 0 || !isUsable {
+		if x.isFull() || p.Worker == x.Worker.Name || x.slots[p.Worker] > 0 || !isUsable {
 			continue
 		}
 		slots := max(1, int(p.Slots))
@@ -78,18 +77,18 @@ func (x *recruiter) enlist(ctx context.Context) {
 }
 
 // employ keeps a peer in the pool until it fails, or is no longer needed. It returns the cause of a failure.
-func (x *recruiter) employ(ctx context.Context, name transport.PartyID, slots int) error {
+func (x *Recruiter) employ(ctx context.Context, name transport.PartyID, slots int) error {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
-	p := peer{w: x.w, run: x.run, grant: x.grant, name: name}
+	p := peer{w: x.Worker, grant: x.Grant, name: name}
 	if err := p.open(ctx); err != nil {
 		return err
 	}
-	e := &taskpool.Executor{Run: taskpool.TasksOn(p, fmt.Sprint(x.w.command())), Capacity: slots * x.lanes, Lost: fail}
-	x.pool.Add(e)
-	defer x.pool.Remove(e)
-	x.w.cfg.Log.Info("peer joined "+x.what, "run", x.run.id, "other", name)
-	for x.w.holdsLease(x.run.id) {
+	e := &taskpool.Executor{Run: taskpool.TasksOn(p, fmt.Sprint(x.Worker.Command())), Capacity: slots * x.Lanes, Lost: fail}
+	x.Pool.Add(e)
+	defer x.Pool.Remove(e)
+	x.Worker.Log.Info("peer joined "+x.What, "run", x.Grant.Lease.Run, "other", name)
+	for x.Worker.HoldsLease(x.Grant.Lease.Run) {
 		if err := concurrent.Sleep(ctx, pollInterval); err != nil {
 			return err
 		}
@@ -101,15 +100,15 @@ func (x *recruiter) employ(ctx context.Context, name transport.PartyID, slots in
 }
 
 // leave records that a peer is no longer in the pool.
-func (x *recruiter) leave(ctx context.Context, name transport.PartyID, cause error) {
-	x.w.reportOverdue(ctx, x.run.id, name, cause)
+func (x *Recruiter) leave(ctx context.Context, name transport.PartyID, cause error) {
+	x.Worker.reportOverdue(ctx, x.Grant.Lease.Run, name, cause)
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	delete(x.slots, name)
 	if ctx.Err() != nil || cause == nil {
 		return
 	}
-	x.w.cfg.Log.Info("peer excluded from "+x.what, "run", x.run.id, "other", name, "reason", cause)
+	x.Worker.Log.Info("peer excluded from "+x.What, "run", x.Grant.Lease.Run, "other", name, "reason", cause)
 	pause := peerBackoff
 	if transport.KindOf(cause) == transport.Unavailable { // it may be reconnecting
 		pause = pollInterval

@@ -1,4 +1,4 @@
-package worker
+package peers
 
 // This file shares the passes over a run's rows with other workers, and tells the coordinator how fast this one makes its
 // part. partition.go chooses the peers.
@@ -13,25 +13,43 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/execute/task"
+	"github.com/drey-sampler/drey/internal/execute/watchdog"
+	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/rows/team"
-	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// sharing is a worker's part in the passes over a run's rows, whether it makes them or serves a peer. The run may be a job.
-type sharing struct {
-	w        *worker
-	run      *run
+// Rows is the table of a run or a job, whose passes a worker shares.
+type Rows struct {
+	Table   shards.Table // of a job; nil for a run
+	Threads int          // for the passes over Table
+
+	Sums       *pass.Holder // the chains' pass over rows, which Sharing.Close closes; nil for a job
+	Width      int          // the numbers that Sums adds for a chain
+	IsStreamed bool         // the rows of Sums are not in every worker's memory
+
+	OpenTime time.Duration // that this worker took to open the run
+	Progress *pass.Progress
+	Watchdog *watchdog.Watchdog                          // is held while shards are loaded
+	Before   func(ctx context.Context, shards int) error // as in team.Team; with 0 shards it precedes any loading
+	Failed   func(error)                                 // sees the errors of this worker's passes and loads
+	Loaded   func()                                      // is called when shards have reached the disk
+}
+
+// Sharing is a worker's part in the passes over a run's rows, whether it makes them or serves a peer. The run may be a job.
+type Sharing struct {
+	Rows
+	Team *team.Team
+
+	w        *Worker
+	run      transport.RunID
 	grant    *transport.Grant // peers need its manifest
-	rows     *team.Team
-	sums     *pass.Holder  // the chains' pass over rows; nil for a job
-	openTime time.Duration // that this worker took to open the run
-	owned    atomic.Int64  // shards in this worker's part
-	answered atomic.Int64  // requests served for peers
-	begun    atomic.Bool   // the rows are assigned; before that every worker would fetch all of them
-	leased   chan struct{} // capacity 1; wakes poll
+	owned    atomic.Int64     // shards in this worker's part
+	answered atomic.Int64     // requests served for peers
+	begun    atomic.Bool      // the rows are assigned; before that every worker would fetch all of them
+	leased   chan struct{}    // capacity 1; wakes poll
 	loader   loader
 
 	ctx        context.Context // ends with Close
@@ -61,107 +79,90 @@ const chainsPerRequest = 8
 
 var errNoSuchShard = transport.Errorf(transport.Invalid, "worker", "the table has no such shard")
 
-// passThreads returns the threads for passes and replicas, as pass.Local takes them.
-func (w *worker) passThreads() int {
-	if w.cfg.Lanes {
-		return 0 // a slot is the whole device
-	}
-	return w.cfg.Slots
-}
-
-// share starts sharing a run whose job has been loaded.
-func (w *worker) share(r *run, g *transport.Grant) (*sharing, error) {
-	s := &sharing{
+// Share starts sharing the rows of a grant's run.
+func (w *Worker) Share(g *transport.Grant, rows Rows) *Sharing {
+	s := &Sharing{
+		Rows:    rows,
 		w:       w,
-		run:     r,
+		run:     g.Lease.Run,
 		grant:   g,
 		leased:  make(chan struct{}, 1),
 		loader:  loader{loaded: map[int]bool{}},
-		slow:    r.isJob() || r.job.Config.Rows != nil,
+		slow:    rows.Sums == nil || rows.IsStreamed,
 		skipped: map[transport.PartyID]time.Time{},
 		trials:  map[transport.PartyID]time.Time{},
 	}
-	if err := s.open(w.passThreads()); err != nil {
-		return nil, err
-	}
-	s.openTime = time.Since(r.began)
 	s.ctx, s.end = context.WithCancel(context.Background())
-	s.rows.Before = w.cfg.BeforeShards
-	s.rows.Late = func() { w.reportOverdue(s.ctx, r.id, w.cfg.Name, task.ErrOverdue) } // so that its packs move
-	s.rows.Failed = func(err error) { w.handOver(s.ctx, r, g, err) }
+	lost := func(p task.Caller, err error) { s.skipPeer(p.(peer).name, err) }
+	if s.isJob() {
+		s.Team = team.New(rows.Table, rows.Threads, lost)
+	} else {
+		s.Team = team.Share(rows.Sums, lost)
+	}
+	if rows.IsStreamed { // without a lease its shards would never be assigned
+		s.Team.Wanted = s.isLeased
+	}
+	s.Team.Before = rows.Before
+	s.Team.Failed = rows.Failed
+	s.Team.Late = func() { w.reportOverdue(s.ctx, s.run, w.Name, task.ErrOverdue) } // so that its packs move
 	if !s.slow {
 		s.workAlone()
 	}
 	s.background.Go(func() {
 		defer s.workAlone()
-		if err := chain.Guard(func() error { return s.poll(s.ctx) }); err != nil {
-			w.cfg.Log.Warn("failed to share passes over the rows", "run", r.id, "reason", err)
+		if err := concurrent.Guard(func() error { return s.poll(s.ctx) }); err != nil {
+			w.Log.Warn("failed to share passes over the rows", "run", s.run, "reason", err)
 		}
 	})
-	return s, nil
+	return s
 }
 
 // workAlone lets passes proceed without peers.
-func (s *sharing) workAlone() {
-	s.rows.Use([]team.Member{{Weight: 1, Threads: s.w.cfg.Slots}})
+func (s *Sharing) workAlone() {
+	s.Team.Use([]team.Member{{Weight: 1, Threads: s.w.Slots}})
 	s.begun.Store(true)
 }
 
-// open creates the local executor with the given number of threads.
-func (s *sharing) open(threads int) error {
-	lost := func(p task.Caller, err error) { s.skipPeer(p.(peer).name, err) }
-	if s.run.isJob() {
-		s.rows = team.New(s.run.rows, threads, lost)
-		return nil
-	}
-	j := s.run.job
-	own, err := pass.NewPass(s.run.watchdog.Engine(s.run.engine.engine), j.Bundle.Surrogate, j.Columns, j.Config.Rows, threads)
-	if err != nil {
-		return err
-	}
-	s.sums = own
-	s.rows = team.Share(own, lost)
-	if j.Config.Rows != nil { // without a lease its shards would never be assigned
-		s.rows.Wanted = s.isLeased
-	}
-	return nil
-}
+func (s *Sharing) isJob() bool { return s.Sums == nil }
+
+// Leased reports that this worker has got a lease of the run.
+func (s *Sharing) Leased() { concurrent.Signal(s.leased) }
 
 // isLeased reports whether this worker holds a live lease of the run.
-func (s *sharing) isLeased() bool { return s.w.holdsLease(s.run.id) }
+func (s *Sharing) isLeased() bool { return s.w.HoldsLease(s.run) }
 
-// rest frees the memory of rows that are no longer in use.
-func (s *sharing) rest() error {
+// Rest frees the memory of rows that are no longer in use.
+func (s *Sharing) Rest() error {
 	s.owned.Store(0)
 	s.mu.Lock()
 	s.members = nil
 	s.mu.Unlock()
-	return s.rows.Free()
+	return s.Team.Free()
 }
 
-// serve answers a peer's call.
-func (s *sharing) serve(ctx context.Context, input []byte) ([]byte, error) {
+// Serve answers a peer's call.
+func (s *Sharing) Serve(ctx context.Context, input []byte) ([]byte, error) {
 	defer s.answered.Add(1)
-	return s.rows.Serve(ctx, input)
+	return s.Team.Serve(ctx, input)
 }
 
 // Close stops sharing. No pass may still be in progress.
-func (s *sharing) Close() error {
+func (s *Sharing) Close() error {
 	s.end()
 	s.background.Wait()
-	if s.sums != nil {
-		return errors.Join(s.rows.Free(), s.sums.Close())
+	if s.Sums != nil {
+		return errors.Join(s.Team.Free(), s.Sums.Close())
 	}
-	return s.rows.Free()
+	return s.Team.Free()
 }
 
 // poll reports this worker's shards and speed to the coordinator and, while the worker holds a lease of the run, keeps the
 // division up to date.
-func (s *sharing) poll(ctx context.Context) error {
+func (s *Sharing) poll(ctx context.Context) error {
 	var reported int64 // passes and requests, as of last
 	var stalled time.Duration
 	for last := time.Now(); ctx.Err() == nil; {
-		passes, took := s.rows.Made()
+		passes, took := s.Team.Made()
 		made, leased := passes+s.answered.Load(), s.isLeased()
 		active := made > reported
 		if leased || active || s.owned.Load() > 0 {
@@ -189,12 +190,12 @@ func (s *sharing) poll(ctx context.Context) error {
 }
 
 // report describes the last period, in which this worker made or served some passes, and its process stalled for a time.
-func (s *sharing) report(leased bool, passes int64, period, stalled time.Duration) *transport.Sharers {
-	m := &transport.Sharers{Run: s.run.id, Held: uint32(s.owned.Load()), Of: uint32(s.rows.Count()), Pass: s.progress(leased)}
+func (s *Sharing) report(leased bool, passes int64, period, stalled time.Duration) *transport.Sharers {
+	m := &transport.Sharers{Run: s.run, Held: uint32(s.owned.Load()), Of: uint32(s.Team.Count()), Pass: s.progress(leased)}
 	if passes > 0 {
 		m.Rate = float64(passes) / max(period, time.Millisecond).Seconds()
 	}
-	load := s.rows.TakeLoad()
+	load := s.Team.TakeLoad()
 	if load.Shards > 0 { // a stall between two requests delays the next one just as much
 		load.Busy = max(load.Busy, stalled)
 	}
@@ -216,24 +217,10 @@ func sleepAndMeasure(ctx context.Context, d time.Duration) (stalled time.Duratio
 	return stalled
 }
 
-// askSharers completes a request and sends it.
-func (w *worker) askSharers(ctx context.Context, m *transport.Sharers) (*transport.SharerList, error) {
-	m.Command = w.command()
-	return ask[*transport.SharerList](ctx, w, m)
-}
-
-// reportOverdue tells the coordinator if a peer was dropped for being too slow. A peer that hangs can't measure that itself.
-func (w *worker) reportOverdue(ctx context.Context, run transport.RunID, name transport.PartyID, reason error) {
-	if errors.Is(reason, task.ErrOverdue) {
-		_, err := w.askSharers(ctx, &transport.Sharers{Run: run, All: true, Overdue: string(name)})
-		w.logError(nil, err)
-	}
-}
-
 // progress returns what a job is doing, if this worker holds its lease.
-func (s *sharing) progress(leased bool) string {
-	passes, _ := s.rows.Made()
-	if now := s.run.progress.String(); now != "" || passes == 0 || !leased || !s.run.isJob() {
+func (s *Sharing) progress(leased bool) string {
+	passes, _ := s.Team.Made()
+	if now := s.Progress.String(); now != "" || passes == 0 || !leased || !s.isJob() {
 		return now
 	}
 	return fmt.Sprintf("computing on one worker, after pass %d", passes)
@@ -241,11 +228,7 @@ func (s *sharing) progress(leased bool) string {
 
 // breakEven returns the shortest pass worth sharing when every worker has the rows in memory. It grows with the number
 // of messages that the sums fill.
-func (s *sharing) breakEven() time.Duration {
-	b, size := s.run.job.Bundle.Surrogate, 1
-	if b.Whole != nil {
-		size += b.Values.Out[0].Shape[0]
-	}
-	messages := chainsPerRequest * bits.Len(uint(s.rows.Count())) * 8 * size / transport.MaxInline
+func (s *Sharing) breakEven() time.Duration {
+	messages := chainsPerRequest * bits.Len(uint(s.Team.Count())) * 8 * s.Width / transport.MaxInline
 	return minTimePerMessage * time.Duration(1+messages)
 }
