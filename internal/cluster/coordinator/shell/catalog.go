@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
+	"github.com/drey-sampler/drey/internal/cluster/coordinator/requests"
 	"github.com/drey-sampler/drey/internal/cluster/feature"
 	"github.com/drey-sampler/drey/internal/cluster/sink"
 	"github.com/drey-sampler/drey/internal/execute/task"
@@ -128,6 +129,20 @@ func (b *catalog) submission(ctx context.Context, run transport.RunID) (*submiss
 	return opened, nil
 }
 
+// forRequests returns the part of a submission that package requests knows.
+func (s *submission) forRequests() *requests.Submission {
+	return &requests.Submission{Submit: s.submit, Manifest: s.manifest, Link: s.link, User: s.by}
+}
+
+// lookUp implements requests.Catalog.
+func (b *catalog) lookUp(ctx context.Context, run transport.RunID) (*requests.Submission, error) {
+	s, err := b.submission(ctx, run)
+	if err != nil {
+		return nil, err
+	}
+	return s.forRequests(), nil
+}
+
 // submissions returns the submissions of all runs, skipping those for which the run or its manifest is no longer found.
 func (b *catalog) submissions(ctx context.Context) (map[transport.RunID]*submission, error) {
 	out := map[transport.RunID]*submission{}
@@ -146,7 +161,7 @@ func (b *catalog) submissions(ctx context.Context) (map[transport.RunID]*submiss
 
 // open decodes a submission's manifest and verifies its signature.
 func (b *catalog) open(ctx context.Context, m *transport.Submit) (*submission, error) {
-	text, err := m.Manifest.Unpack(ctx, b.inputs, maxManifest)
+	text, err := m.Manifest.Unpack(ctx, b.inputs, requests.MaxManifest)
 	if err != nil {
 		return nil, err
 	}

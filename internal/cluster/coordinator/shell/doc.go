@@ -9,7 +9,7 @@
 // A leaderTerm lasts for one term of leadership. It routes requests and actions to four services, each with its own
 // state: leaseService, decisionService (with reportBuffer), storageService and statusService. They share the caches of
 // runs (catalog), workers (registry) and temporary objects (tempObjects), and a proposer, which is the only way to
-// change the state machine.
+// change the state machine. Package requests has a fifth service, for the runs that a worker plans.
 //
 // Time comes from the process's monotonic clock and reaches the state machine as ticks. Tests run in the virtual time
 // of testing/synctest.

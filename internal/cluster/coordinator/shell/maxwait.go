@@ -11,11 +11,12 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
+	"github.com/drey-sampler/drey/internal/cluster/coordinator/requests"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// maxWaitMark begins the IDs of those commands: see ownStop.
+// maxWaitMark begins the IDs of those commands: see requests.OwnStop.
 const maxWaitMark = "max-wait"
 
 // maxWaitOf returns the limit in a run's description, or 0.
@@ -101,7 +102,7 @@ func (r *leaderTerm) endLongWaits(ctx context.Context) {
 		r.waits.setReason(id, reason)
 		by := transport.Command{Party: r.cfg.Name}
 		// After an error the next tick tries again.
-		_, _ = r.control(ctx, run, waitError(s.maxWait, reason), by, r.ownStop(run, maxWaitMark))
+		_, _ = r.control(ctx, run, waitError(s.maxWait, reason), by, requests.OwnStop(r.view, run, maxWaitMark))
 	}
 }
 

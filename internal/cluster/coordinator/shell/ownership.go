@@ -2,6 +2,7 @@ package shell
 
 import (
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
+	"github.com/drey-sampler/drey/internal/cluster/coordinator/requests"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -37,11 +38,11 @@ func (s *Shell) MayChange(party transport.PartyID, run transport.RunID) error {
 	removed := false
 	s.cfg.Machine.View(func(m *coordinator.Machine) {
 		subject := run
-		if q := requestOf(m, run); q.lacksRun() {
-			subject = q.plan.id
+		if q := requests.Of(m, run); q.LacksRun() {
+			subject = q.Plan.ID
 		}
 		if text = m.Manifest(coordinator.RunID(subject)); text == nil {
-			removed = m.WasRemoved(coordinator.RunID(run)) || wasRequest(m, run)
+			removed = m.WasRemoved(coordinator.RunID(run)) || requests.WasRemoved(m, run)
 		}
 	})
 	switch {

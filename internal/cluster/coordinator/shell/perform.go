@@ -35,7 +35,7 @@ func (r *leaderTerm) perform(ctx context.Context, actions []coordinator.Action) 
 			}
 		case coordinator.RunChanged:
 			r.changed(ctx, a)
-			r.requests.changed()
+			r.requests.Changed()
 		case coordinator.Moved:
 			if task.HoldsNoSlot(transport.RunID(a.Run)) { // it has no draws
 				continue

@@ -6,6 +6,7 @@ import (
 	"math"
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
+	"github.com/drey-sampler/drey/internal/cluster/coordinator/requests"
 	"github.com/drey-sampler/drey/internal/cluster/pace"
 	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/settings"
@@ -22,7 +23,7 @@ func (d *statusService) answer(ctx context.Context, request *transport.Status) (
 	if request.Request {
 		reply, err = d.requestStatus(ctx, request)
 	} else {
-		reply, err = d.statusOf(ctx, requestIn(d.view, request.Run))
+		reply, err = d.statusOf(ctx, requests.In(d.view, request.Run))
 	}
 	s, ok := reply.(*transport.RunStatus)
 	if !ok || err != nil {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
+	"github.com/drey-sampler/drey/internal/cluster/coordinator/requests"
 	"github.com/drey-sampler/drey/internal/cluster/sink"
 	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/pkg/transport"
@@ -107,7 +108,7 @@ func (d *storageService) cleanUp(ctx context.Context, id coordinator.RunID) erro
 	if err := transport.Purge(ctx, d.bus, run); err != nil {
 		return err
 	}
-	if request := task.RunOf(run); task.AttemptOf(run) > 0 && !requestIn(d.proposer.View, request).exists() { // it has the plan's log
+	if request := task.RunOf(run); task.AttemptOf(run) > 0 && !requests.In(d.proposer.View, request).Exists() { // it has the plan's log
 		if err := transport.Purge(ctx, d.bus, request); err != nil {
 			return err
 		}
@@ -196,7 +197,7 @@ func (d *storageService) loadRemoved(ctx context.Context, left [][]byte) (*remov
 	if err != nil {
 		return nil, err
 	}
-	text, err := submit.Manifest.Unpack(ctx, d.bus.Objects(transport.Inputs), maxManifest)
+	text, err := submit.Manifest.Unpack(ctx, d.bus.Objects(transport.Inputs), requests.MaxManifest)
 	if transport.KindOf(err) == transport.NotFound && err != nil {
 		return nil, nil
 	}

@@ -9,30 +9,41 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
+	"github.com/drey-sampler/drey/internal/cluster/coordinator/requests"
+	"github.com/drey-sampler/drey/internal/cluster/sink"
 	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
+// planState returns the state of a request that lacks a run, in the terms that clients of all versions know.
+func planState(q requests.Request) transport.RunState {
+	if q.Plan.Status == coordinator.Done { // its outcome says why it submitted no run
+		return transport.Failed
+	}
+	return progressState(q.Current(q.Plan).Progress)
+}
+
 // planStatus is runStatus for a request that lacks a run.
-func (d *statusService) planStatus(ctx context.Context, q userRequest) (*transport.RunStatus, error) {
-	reply, err := d.runStatus(ctx, q.plan.id)
+func (d *statusService) planStatus(ctx context.Context, q requests.Request) (*transport.RunStatus, error) {
+	reply, err := d.runStatus(ctx, q.Plan.ID)
 	if transport.KindOf(err) == transport.NotFound { // the request is read again
-		err = transport.Errorf(transport.Unavailable, "coordinator", "job %s has just been removed", q.plan.id)
+		err = transport.Errorf(transport.Unavailable, "coordinator", "job %s has just been removed", q.Plan.ID)
 	}
 	if err != nil {
 		return nil, err
 	}
 	out := reply.(*transport.RunStatus)
-	out.Run, out.State = q.id, q.planState()
-	out.Phase, out.Notice = d.stage(ctx, q, q.plan)
+	out.Run, out.State = q.ID, planState(q)
+	out.Phase, out.Notice = d.stage(ctx, q, q.Plan)
 	switch {
-	case q.paused:
+	case q.Paused:
 		out.Notice = d.pausedNotice(ctx, q)
-	case q.plan.Status == coordinator.Stopped:
+	case q.Plan.Status == coordinator.Stopped:
 		out.Notice = "it was stopped while it was being planned: drey resume continues it"
 	case out.State == transport.Failed:
-		outcome, err := d.outcome(ctx, q.plan)
+		outcome, err := d.outcome(ctx, q.Plan)
 		if err != nil {
 			return nil, err
 		}
@@ -41,31 +52,38 @@ func (d *statusService) planStatus(ctx context.Context, q userRequest) (*transpo
 	return out, nil
 }
 
+// pausedNotice explains a pause.
+func (d *statusService) pausedNotice(ctx context.Context, q requests.Request) string {
+	request, err := d.catalog.submission(ctx, q.Plan.ID)
+	if err != nil {
+		return ""
+	}
+	remedy := "drey resume continues it"
+	if request.link.Key != "" {
+		remedy = "the same command continues it, and so does drey resume"
+	}
+	return "paused, since no client was attached for " + Span(requests.PauseOf(request.link)) + ": " + remedy
+}
+
 // stage returns what an active plan or review is doing, and the notice of the job that it waits for.
-func (d *statusService) stage(ctx context.Context, q userRequest, planner member) (phase, notice string) {
-	if !planner.isRunning() {
+func (d *statusService) stage(ctx context.Context, q requests.Request, planner requests.Member) (phase, notice string) {
+	if !planner.IsRunning() {
 		return "", ""
 	}
-	job := q.current(planner)
-	if reply, err := d.runStatus(ctx, job.id); err == nil && !reply.(*transport.RunStatus).State.Ended() {
+	job := q.Current(planner)
+	if reply, err := d.runStatus(ctx, job.ID); err == nil && !reply.(*transport.RunStatus).State.Ended() {
 		notice = reply.(*transport.RunStatus).Notice
 	}
-	if job.Leases == 0 && job.id == planner.id { // displays show the state, waiting
+	if job.Leases == 0 && job.ID == planner.ID { // displays show the state, waiting
 		return "", notice
 	}
-	if job.id == planner.id {
-		phase = d.requests.reportOf(planner.id).Stage
+	if job.ID == planner.ID {
+		phase = d.requests.Report(planner.ID).Stage
 	}
-	if s, err := d.catalog.submission(ctx, job.id); err == nil {
+	if s, err := d.catalog.submission(ctx, job.ID); err == nil {
 		phase = cmp.Or(phase, task.KindOf(s.manifest).Phase())
 	}
 	return clipped(phase, transport.MaxName), notice
-}
-
-func (s *requestService) reportOf(planner transport.RunID) task.Report {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.reports[planner]
 }
 
 // clipped returns at most n bytes of a text.
@@ -73,14 +91,12 @@ func clipped(text string, n int) string { return strings.ToValidUTF8(text[:min(l
 
 // requestStatus answers a transport.Status that asks for a request's state.
 func (d *statusService) requestStatus(ctx context.Context, m *transport.Status) (transport.Message, error) {
-	if m.Attached && requestIn(d.view, m.Run).exists() {
-		d.requests.changes.Lock() // a pause that is under way shows in the reply
-		d.requests.attach(m.Run)
-		d.requests.changes.Unlock()
+	if m.Attached { // a pause that is under way shows in the reply
+		d.requests.Attach(m.Run)
 	}
-	q := requestIn(d.view, m.Run)
+	q := requests.In(d.view, m.Run)
 	reply, err := d.statusOf(ctx, q)
-	if err != nil || !q.exists() {
+	if err != nil || !q.Exists() {
 		return reply, err
 	}
 	state, err := d.stateOf(ctx, q)
@@ -95,12 +111,12 @@ func (d *statusService) requestStatus(ctx context.Context, m *transport.Status) 
 }
 
 // statusOf returns the status of what a request's ID stands for, or of the other run that has this ID.
-func (d *statusService) statusOf(ctx context.Context, q userRequest) (transport.Message, error) {
-	if q.lacksRun() {
+func (d *statusService) statusOf(ctx context.Context, q requests.Request) (transport.Message, error) {
+	if q.LacksRun() {
 		return d.planStatus(ctx, q)
 	}
-	reply, err := d.runStatus(ctx, q.id)
-	if s, ok := reply.(*transport.RunStatus); ok && q.paused && s.State == transport.Stopped {
+	reply, err := d.runStatus(ctx, q.ID)
+	if s, ok := reply.(*transport.RunStatus); ok && q.Paused && s.State == transport.Stopped {
 		s.Notice = d.pausedNotice(ctx, q)
 	}
 	return reply, err
@@ -108,13 +124,13 @@ func (d *statusService) statusOf(ctx context.Context, q userRequest) (transport.
 
 // broadcast publishes the status of a run or a job and, if that is a plan, of its request.
 func (d *statusService) broadcast(ctx context.Context, id transport.RunID) {
-	q := requestIn(d.view, task.RunOf(id))
-	if q.id != id {
+	q := requests.In(d.view, task.RunOf(id))
+	if q.ID != id {
 		if status, err := d.runStatus(ctx, id); err == nil {
 			d.out.put(status.(*transport.RunStatus))
 		}
 	}
-	if q.id == id || (q.lacksRun() && q.plan.id == id) {
+	if q.ID == id || (q.LacksRun() && q.Plan.ID == id) {
 		if status, err := d.statusOf(ctx, q); err == nil {
 			d.out.put(status.(*transport.RunStatus))
 		}
@@ -122,22 +138,22 @@ func (d *statusService) broadcast(ctx context.Context, id transport.RunID) {
 }
 
 // stateOf returns what a client learns of a request.
-func (d *statusService) stateOf(ctx context.Context, q userRequest) (*task.State, error) {
-	request, err := d.catalog.submission(ctx, q.plan.id)
+func (d *statusService) stateOf(ctx context.Context, q requests.Request) (*task.State, error) {
+	request, err := d.catalog.submission(ctx, q.Plan.ID)
 	if err != nil {
 		return nil, err
 	}
 	state := &task.State{
 		Key:      request.link.Key,
-		Pause:    pauseOf(request.link),
+		Pause:    requests.PauseOf(request.link),
 		Objects:  append([]transport.Object{request.manifest.Program}, request.manifest.Columns...),
-		Planning: q.plan.isRunning(),
-		HasRun:   q.run.exists(),
-		Paused:   q.paused,
-		Report:   d.requests.reportOf(q.plan.id),
+		Planning: q.Plan.IsRunning(),
+		HasRun:   q.Run.Exists(),
+		Paused:   q.Paused,
+		Report:   d.requests.Report(q.Plan.ID),
 	}
 	if !state.Planning {
-		outcome, err := d.outcome(ctx, q.plan)
+		outcome, err := d.outcome(ctx, q.Plan)
 		if err != nil {
 			return nil, err
 		}
@@ -146,13 +162,13 @@ func (d *statusService) stateOf(ctx context.Context, q userRequest) (*task.State
 	if len(state.Notes) > task.MaxNotes {
 		state.Notes = nil
 	}
-	review, isDue, err := d.catalog.reviewOf(ctx, q, request.link)
+	review, isDue, err := q.Review(ctx, d.catalog.lookUp)
 	switch {
 	case err != nil || !isDue:
-	case !review.exists() || review.isRunning():
+	case !review.Exists() || review.IsRunning():
 		state.Checking = true
 		_, state.ChecksNotice = d.stage(ctx, q, review)
-		state.ChecksDelayed = q.current(review).Leases == 0 && !d.streamsRows(ctx, q.id)
+		state.ChecksDelayed = q.Current(review).Leases == 0 && !d.streamsRows(ctx, q.ID)
 	default:
 		var outcome *task.Outcome
 		if outcome, err = d.outcome(ctx, review); err == nil {
@@ -170,28 +186,84 @@ func (d *statusService) streamsRows(ctx context.Context, run transport.RunID) bo
 
 // addRequests adds to a list the phases of the requests that lack a run, what those wait for or why they have failed,
 // and why runs are paused.
-func (d *statusService) addRequests(ctx context.Context, out *transport.RunList, entries []listedRun, m *transport.Runs) {
+func (d *statusService) addRequests(ctx context.Context, out *transport.RunList, entries []requests.Entry, m *transport.Runs) {
 	room := stallBytes
 	for _, x := range entries {
-		q, notice := x.request, ""
+		q, notice := x.Request, ""
 		switch {
-		case q.paused:
+		case q.Paused:
 			notice = d.pausedNotice(ctx, q)
-		case q.lacksRun() && q.plan.isRunning():
-			if phase, _ := d.stage(ctx, q, q.plan); m.Phases && phase != "" && len(out.Phases) < listedPhases {
-				out.Phases = append(out.Phases, transport.RunPhase{Run: q.id, Text: phase})
+		case q.LacksRun() && q.Plan.IsRunning():
+			if phase, _ := d.stage(ctx, q, q.Plan); m.Phases && phase != "" && len(out.Phases) < listedPhases {
+				out.Phases = append(out.Phases, transport.RunPhase{Run: q.ID, Text: phase})
 			}
-			notice = d.stalls.noticeOf(q.current(q.plan).id)
-		case q.lacksRun() && q.planState() == transport.Failed:
+			notice = d.stalls.noticeOf(q.Current(q.Plan).ID)
+		case q.LacksRun() && planState(q) == transport.Failed:
 			if status, err := d.planStatus(ctx, q); err == nil {
 				firstLine, _, _ := strings.Cut(status.Error, "\n")
 				notice = shortened(firstLine, maxNotice)
 			}
-		case q.lacksRun():
-			notice = d.waitedTooLong(ctx, q.plan.id)
+		case q.LacksRun():
+			notice = d.waitedTooLong(ctx, q.Plan.ID)
 		}
 		if room -= len(notice); m.Stalls && notice != "" && room > 0 {
-			out.Stalls = append(out.Stalls, transport.RunStall{Run: q.id, Notice: notice})
+			out.Stalls = append(out.Stalls, transport.RunStall{Run: q.ID, Notice: notice})
 		}
 	}
+}
+
+// outcome returns the result of a plan or a review that has ended. It makes one up for a job that has none.
+func (d *statusService) outcome(ctx context.Context, planner requests.Member) (*task.Outcome, error) {
+	switch planner.Status {
+	case coordinator.Failed:
+		return &task.Outcome{Error: planner.Reason}, nil
+	case coordinator.Stopped:
+		return &task.Outcome{Error: cmp.Or(d.waitedTooLong(ctx, planner.ID), "job "+string(planner.ID)+" was stopped")}, nil
+	}
+	if out, ok := d.outcomes.Load(planner.ID); ok {
+		return out.(*task.Outcome), nil
+	}
+	out, lost, err := d.catalog.readOutcome(ctx, d.sink, planner.ID)
+	if err == nil && !lost {
+		d.outcomes.Store(planner.ID, out)
+	}
+	return out, err
+}
+
+// readOutcome returns the result of a plan or a review that is done, or makes one up if that is lost.
+func (b *catalog) readOutcome(ctx context.Context, from *sink.Sink, job transport.RunID) (out *task.Outcome, lost bool, err error) {
+	blocks := b.Lineage(job, 0, 0)
+	if len(blocks) == 0 { // the request is read again
+		return nil, false, transport.Errorf(transport.Unavailable, "coordinator", "job %s has just been removed", job)
+	}
+	block, err := from.State(ctx, b, job, 0, blocks[0])
+	if err == nil {
+		out, err = task.ReadOutcome(block)
+	}
+	if transport.KindOf(err) == transport.Unavailable || ctx.Err() != nil {
+		return nil, false, cmp.Or(err, ctx.Err())
+	}
+	if err != nil {
+		return &task.Outcome{Error: "the result of job " + string(job) + " is lost: " + err.Error()}, true, nil
+	}
+	return out, false, nil
+}
+
+// Checks implements sink.Reviewed.
+func (s *Shell) Checks(ctx context.Context, run transport.RunID) (*store.Run, error) {
+	checks, _, err := s.Review(ctx, run)
+	return checks, err
+}
+
+// Review implements sink.Reviews. The checks stay in the review's block, which is replicated as the draws are.
+func (s *Shell) Review(ctx context.Context, run transport.RunID) (checks *store.Run, pending bool, err error) {
+	review, isDue, err := requests.In(s.cfg.Machine.View, run).Review(ctx, s.lookUp)
+	if err != nil || !isDue || review.Status != coordinator.Done {
+		return nil, isDue && (!review.Exists() || review.IsRunning()), err
+	}
+	outcome, _, err := s.readOutcome(ctx, s.cfg.Sink, review.ID)
+	if err != nil {
+		return nil, false, err
+	}
+	return outcome.Checks, false, nil
 }

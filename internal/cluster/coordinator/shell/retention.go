@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
+	"github.com/drey-sampler/drey/internal/cluster/coordinator/requests"
 	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -28,8 +29,8 @@ func (d *storageService) enforceRetention(ctx context.Context) error {
 	}
 	var over []coordinator.RunID
 	d.proposer.View(func(m *coordinator.Machine) {
-		for _, listed := range listedRunsOf(m) { // the jobs of a request go with it
-			run := listed.id
+		for _, listed := range requests.List(m) { // the jobs of a request go with it
+			run := listed.ID
 			millis, fetched, rests := m.SinceEnd(run)
 			kept := d.retention
 			if !fetched {

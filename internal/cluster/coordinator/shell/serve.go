@@ -2,11 +2,10 @@ package shell
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/binary"
 	"sync"
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
+	"github.com/drey-sampler/drey/internal/cluster/coordinator/requests"
 	"github.com/drey-sampler/drey/internal/cluster/feature"
 	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/pkg/transport"
@@ -48,7 +47,7 @@ func (r *leaderTerm) reply(ctx context.Context, q transport.Received) {
 	}
 	var reply transport.Message
 	if err == nil {
-		reply, err = r.commandRequest(ctx, m)
+		reply, err = r.requests.Command(ctx, m)
 	}
 	if err == nil && reply == nil {
 		reply, err = r.dispatch(ctx, m)
@@ -80,18 +79,18 @@ func (r *leaderTerm) dispatch(ctx context.Context, m transport.Sealed) (transpor
 	case *transport.Submit:
 		return r.submit(ctx, m)
 	case *transport.Derive:
-		return r.derive(ctx, m)
+		return r.requests.Derive(ctx, m)
 	case *transport.Stop:
 		at := coordinator.AtOnce
 		if m.Wait && !r.catalog.isJob(ctx, m.Run) {
 			at = coordinator.Following
 		}
-		return r.control(ctx, m.Run, m.Reason, m.Command, &coordinator.Stop{ID: commandID(m.Command), Run: coordinator.RunID(m.Run), At: at})
+		return r.control(ctx, m.Run, m.Reason, m.Command, &coordinator.Stop{ID: requests.CommandID(m.Command), Run: coordinator.RunID(m.Run), At: at})
 	case *transport.Resume:
-		return r.control(ctx, m.Run, "", m.Command, &coordinator.Resume{ID: commandID(m.Command), Run: coordinator.RunID(m.Run), Allowed: m.AllowedMillis})
+		return r.control(ctx, m.Run, "", m.Command, &coordinator.Resume{ID: requests.CommandID(m.Command), Run: coordinator.RunID(m.Run), Allowed: m.AllowedMillis})
 	case *transport.Extend:
 		return r.control(ctx, m.Run, "", m.Command, &coordinator.Extend{
-			ID: commandID(m.Command), Run: coordinator.RunID(m.Run), Target: m.Target, Allowed: m.AllowedMillis,
+			ID: requests.CommandID(m.Command), Run: coordinator.RunID(m.Run), Target: m.Target, Allowed: m.AllowedMillis,
 		})
 	case *transport.Remove:
 		return r.storage.remove(ctx, m)
@@ -186,15 +185,6 @@ func (r *leaderTerm) dashboardLink(ctx context.Context, who transport.PartyID, c
 	}
 	url, err := r.cfg.Page(ctx, who, change)
 	return &transport.PageLink{URL: url}, err
-}
-
-// commandID derives the idempotency key of a user's command.
-func commandID(c transport.Command) coordinator.CommandID {
-	b := append([]byte("drey command\x00"), c.Party...)
-	b = binary.LittleEndian.AppendUint64(append(b, 0), c.Incarnation)
-	b = binary.LittleEndian.AppendUint64(b, c.Sequence)
-	sum := sha256.Sum256(b)
-	return coordinator.CommandID(sum[:16])
 }
 
 // errorKinds maps result codes to the kinds of errors that the sender sees.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
+	"github.com/drey-sampler/drey/internal/cluster/coordinator/requests"
 	"github.com/drey-sampler/drey/internal/cluster/feature"
 	"github.com/drey-sampler/drey/internal/cluster/sink"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
@@ -228,7 +229,7 @@ type leaderTerm struct {
 	decider  *decisionService
 	storage  *storageService
 	status   *statusService
-	requests *requestService
+	requests *requests.Service
 }
 
 // newTerm creates the services for a term.
@@ -260,7 +261,16 @@ func (s *Shell) newTerm(number uint64) *leaderTerm {
 		status: &statusService{name: s.cfg.Name, view: t.View, catalog: s.catalog, workers: s.workers, policy: people, placement: places, coming: s.cfg.Coming, sink: keeps, out: out},
 	}
 	t.perform = r.perform
-	r.requests = newRequestService()
+	r.requests = requests.New(requests.Leader{
+		View: t.View, Submission: s.catalog.lookUp, Transport: bus, Inputs: s.catalog.inputs, MayChange: s.MayChange, Event: out.event,
+		Admit: r.admit, AwaitCleanups: r.storage.awaitCleanups,
+		Propose: t.propose, Create: r.create, Control: r.control, Pause: r.pause,
+		Answer: r.dispatch, Workers: r.listWorkers,
+		ReadFile: func(ctx context.Context, m *transport.ReadFile) (transport.Message, error) {
+			reply, _, err := keeps.ReadFile(ctx, r, m)
+			return reply, err
+		},
+	})
 	r.status.requests = r.requests
 	r.leases.groups, r.status.groups, r.status.waits = s.groups, s.groups, s.waits
 	r.status.runs, r.status.stalls = s, &s.stalls
@@ -322,6 +332,16 @@ func (s *Shell) Lead(ctx context.Context, term uint64) error {
 	parts.Wait()
 	r.proposer.work.Wait()
 	return err
+}
+
+// keepUpRequests advances the requests until ctx ends.
+func (r *leaderTerm) keepUpRequests(ctx context.Context) error {
+	var reasons LogThrottle
+	return r.requests.Run(ctx, func(id transport.RunID, err error) {
+		if reasons.Allow(err.Error()) {
+			r.cfg.Log.Warn("failed to advance a request; will retry", "run", string(id), "reason", err.Error())
+		}
+	})
 }
 
 // supervise runs a component and restarts it whenever it fails.

@@ -2,6 +2,7 @@ package shell
 
 import (
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
+	"github.com/drey-sampler/drey/internal/cluster/coordinator/requests"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -26,15 +27,15 @@ func (s *Shell) Stats() Stats {
 	out := Stats{Leads: s.leads.Load(), Workers: s.workers.list(false).Workers}
 	s.cfg.Machine.View(func(m *coordinator.Machine) {
 		out.Term = m.Term()
-		for _, listed := range listedRunsOf(m) {
-			id := listed.id
+		for _, listed := range requests.List(m) {
+			id := listed.ID
 			p, _ := m.Progress(id)
 			x := RunStats{transport.RunID(id), progressState(p), p.Blocks, s.stalls.waitOf(transport.RunID(id)).cause}
 			if p.Leases == 0 && !x.State.Ended() {
 				x.State = transport.Waiting
 			}
-			if q := listed.request; q.lacksRun() {
-				x.Run, x.State, x.Stall = q.id, q.planState(), s.stalls.waitOf(q.current(q.plan).id).cause
+			if q := listed.Request; q.LacksRun() {
+				x.Run, x.State, x.Stall = q.ID, planState(q), s.stalls.waitOf(q.Current(q.Plan).ID).cause
 			}
 			out.Runs = append(out.Runs, x)
 		}

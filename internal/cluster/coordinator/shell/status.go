@@ -4,9 +4,11 @@ import (
 	"context"
 	"math"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
+	"github.com/drey-sampler/drey/internal/cluster/coordinator/requests"
 	"github.com/drey-sampler/drey/internal/cluster/sink"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
@@ -39,7 +41,8 @@ type statusService struct {
 	out       *outbox
 	live      liveRuns
 	stalls    *stalls
-	requests  *requestService
+	requests  *requests.Service
+	outcomes  sync.Map // of plans and reviews that are done: a *task.Outcome by transport.RunID
 
 	coming func(engine string) (text string, stuck bool) // Config.Coming
 }
@@ -57,6 +60,11 @@ func (d *statusService) publish(ctx context.Context) error {
 		var running []coordinator.RunID
 		d.view(func(m *coordinator.Machine) {
 			d.live.keep(m.Runs())
+			for job := range d.outcomes.Range {
+				if m.Manifest(coordinator.RunID(job.(transport.RunID))) == nil {
+					d.outcomes.Delete(job)
+				}
+			}
 			running = m.Running()
 		})
 		d.stalls.keep(running)
@@ -191,20 +199,20 @@ func (d *statusService) list(ctx context.Context, request *transport.Runs) (tran
 	if details {
 		most = detailedRuns
 	}
-	var entries []listedRun
+	var entries []requests.Entry
 	states := map[coordinator.RunID]coordinator.RunState{}
 	progress := map[coordinator.RunID]coordinator.Progress{}
 	d.view(func(m *coordinator.Machine) {
-		entries = listedRunsOf(m)
+		entries = requests.List(m)
 		entries = entries[max(0, len(entries)-most):]
 		for _, entry := range entries {
-			states[entry.id], _ = m.Run(entry.id)
-			progress[entry.id], _ = m.Progress(entry.id)
+			states[entry.ID], _ = m.Run(entry.ID)
+			progress[entry.ID], _ = m.Progress(entry.ID)
 		}
 	})
 	out, waiting := &transport.RunList{}, uint32(0)
 	for _, entry := range entries {
-		id, isPlan := entry.id, entry.request.lacksRun()
+		id, isPlan := entry.ID, entry.Request.LacksRun()
 		s, err := d.catalog.submission(ctx, transport.RunID(id))
 		if transport.KindOf(err) == transport.NotFound && isPlan { // another attempt has just replaced it
 			continue
@@ -221,7 +229,7 @@ func (d *statusService) list(ctx context.Context, request *transport.Runs) (tran
 			Committed: committedDraws(s.manifest, &state), Target: uint64(s.manifest.Chains) * state.Draws, Submitted: submitted(&about),
 		}
 		if isPlan {
-			line.Run, line.State = entry.request.id, entry.request.planState()
+			line.Run, line.State = entry.Request.ID, planState(entry.Request)
 		}
 		out.Runs = append(out.Runs, line)
 		if p := progress[id]; people {

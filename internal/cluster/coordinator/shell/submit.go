@@ -3,18 +3,13 @@ package shell
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
-	"strings"
+	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
+	"github.com/drey-sampler/drey/internal/cluster/coordinator/requests"
 	"github.com/drey-sampler/drey/internal/cluster/sink"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
-
-// maxManifest is the maximum size of an encoded manifest in bytes. It allows for the initial values of very many
-// chains.
-const maxManifest = 64 << 20
 
 // submit starts a run. The state machine stores the request itself: name, manifest and signature.
 func (r *leaderTerm) submit(ctx context.Context, m *transport.Submit) (transport.Message, error) {
@@ -26,45 +21,36 @@ func (r *leaderTerm) submit(ctx context.Context, m *transport.Submit) (transport
 		return nil, err
 	}
 	if s.format > 0 || s.isPlanner() {
-		return r.submitLinked(ctx, s)
+		return r.requests.Submit(ctx, s.forRequests())
 	}
-	id := runID(m)
-	return &transport.Submitted{Run: id}, r.admit(ctx, s, func() error { return r.create(ctx, id, s) })
+	id := requests.RunID(m)
+	return &transport.Submitted{Run: id}, r.admit(ctx, s.forRequests(), func() error { return r.create(ctx, id, s.forRequests()) })
 }
 
 // admit checks a submission and makes its inputs durable. It then calls start, and keeps them from being deleted until that
 // returns.
-func (r *leaderTerm) admit(ctx context.Context, s *submission, start func() error) error {
+func (r *leaderTerm) admit(ctx context.Context, s *requests.Submission, start func() error) error {
 	r.storage.gcLock.RLock()
 	defer r.storage.gcLock.RUnlock()
-	if err := r.check(ctx, s.manifest); err != nil {
+	if err := r.check(ctx, s.Manifest); err != nil {
 		return err
 	}
-	if err := r.backUpInputs(ctx, s); err != nil {
+	if err := r.backUpInputs(ctx, &submission{submit: s.Submit, manifest: s.Manifest}); err != nil {
 		return err
 	}
 	return start()
 }
 
 // create adds a run to the state machine.
-func (r *leaderTerm) create(ctx context.Context, id transport.RunID, s *submission) error {
-	m := s.submit
+func (r *leaderTerm) create(ctx context.Context, id transport.RunID, s *requests.Submission) error {
+	m := s.Submit
 	text, err := transport.Encode(m)
 	if err != nil {
 		return err
 	}
-	out, err := r.proposer.apply(ctx, &coordinator.Submit{Run: coordinator.RunID(id), Spec: specOf(s.manifest, text), Allowed: m.AllowedMillis})
-	if err == nil {
-		err = resultError(out, id)
-	}
-	if err != nil {
-		return err
-	}
-	if out.Code == coordinator.OK {
-		r.out.event(id, "run submitted", "name", m.Name, "by", string(m.Command.Party))
-	}
-	r.perform(ctx, out.Actions)
-	return nil
+	submit := &coordinator.Submit{Run: coordinator.RunID(id), Spec: specOf(s.Manifest, text), Allowed: m.AllowedMillis}
+	out, err := r.applyLogged(ctx, id, submit, "run submitted", "name", m.Name, "by", string(m.Command.Party))
+	return cmp.Or(err, resultError(out, id))
 }
 
 // check rejects a run that this coordinator could not complete.
@@ -99,43 +85,28 @@ func steps(m *transport.Manifest, from uint32) []coordinator.Step {
 	return out
 }
 
-// maxLabel is the length of the longest prefix of a run's name used in its ID.
-const maxLabel = 40
-
-// idBytes is the length of the digest in an ID.
-const idBytes = 5
-
-// runID derives a run's ID from its sanitised name and a digest of the command and the manifest, so that a duplicate
-// submission maps to the same run.
-func runID(m *transport.Submit) transport.RunID {
-	id := commandID(m.Command)
-	sum := sha256.Sum256(append(id[:], m.Manifest.Digest[:]...))
-	return transport.RunID(labelOf(m.Name) + "-" + hex.EncodeToString(sum[:idBytes]))
-}
-
-// labelOf returns the form in which a name begins an ID.
-func labelOf(name string) string {
-	label := strings.Map(func(c rune) rune {
-		if c < 0x80 && transport.IsToken(string(c)) {
-			return c
-		}
-		return '-'
-	}, name)
-	label = strings.Trim(label[:min(len(label), maxLabel)], "-")
-	return cmp.Or(label, "run")
-}
-
 // control applies a user's Stop, Resume or Extend command to a run.
 func (r *leaderTerm) control(ctx context.Context, run transport.RunID, reason string, by transport.Command, cmd coordinator.Command) (transport.Message, error) {
+	out, err := r.applyLogged(ctx, run, cmd, "run "+verbOf(cmd), "by", string(by.Party), "reason", reason)
+	return done(out, err, run)
+}
+
+// pause stops the run or the plan of a request to which no client has been attached for some time.
+func (r *leaderTerm) pause(ctx context.Context, id transport.RunID, stop *coordinator.Stop, after time.Duration) (coordinator.Result, error) {
+	return r.applyLogged(ctx, id, stop, "run paused", "reason", "no client was attached for "+Span(after))
+}
+
+// applyLogged proposes a command. If that takes effect, an event precedes those of its actions in a run's log.
+func (r *leaderTerm) applyLogged(ctx context.Context, run transport.RunID, cmd coordinator.Command, event string, attributes ...string) (coordinator.Result, error) {
 	out, err := r.proposer.apply(ctx, cmd)
 	if err == nil && out.Code == coordinator.OK {
-		if _, stopped := cmd.(*coordinator.Stop); stopped {
-			r.decider.cancel(coordinator.RunID(run))
+		if stop, ok := cmd.(*coordinator.Stop); ok {
+			r.decider.cancel(stop.Run)
 		}
-		r.out.event(run, "run "+verbOf(cmd), "by", string(by.Party), "reason", reason)
+		r.out.event(run, event, attributes...)
 	}
 	r.perform(ctx, out.Actions)
-	return done(out, err, run)
+	return out, err
 }
 
 func verbOf(cmd coordinator.Command) string {

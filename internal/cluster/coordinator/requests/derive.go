@@ -1,4 +1,4 @@
-package shell
+package requests
 
 // This file serves the worker that holds the lease of a request's plan or review. It may do what a submitter did, but only
 // for that request and only while it holds the lease. The holder of a job that checks a run may only read that run.
@@ -10,11 +10,12 @@ import (
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 	"github.com/drey-sampler/drey/internal/execute/task"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// derive answers transport.Derive.
-func (r *leaderTerm) derive(ctx context.Context, m *transport.Derive) (transport.Message, error) {
+// Derive answers transport.Derive.
+func (r *Service) Derive(ctx context.Context, m *transport.Derive) (transport.Message, error) {
 	if !task.HoldsNoSlot(m.Lease.Run) && r.holdsLease(m) {
 		if reply, isRead, err := r.readForChecks(ctx, m); isRead {
 			return reply, err
@@ -24,7 +25,7 @@ func (r *leaderTerm) derive(ctx context.Context, m *transport.Derive) (transport
 		return nil, err
 	}
 	if len(m.Message) == 0 {
-		return &transport.Done{}, r.requests.record(m.Lease.Run, m.Report)
+		return &transport.Done{}, r.record(m.Lease.Run, m.Report)
 	}
 	inner, err := transport.Decode(m.Message)
 	if err != nil {
@@ -35,17 +36,17 @@ func (r *leaderTerm) derive(ctx context.Context, m *transport.Derive) (transport
 	case *transport.Submit:
 		return r.submitDerived(ctx, m, x)
 	case *transport.Workers:
-		return r.withoutPlanners(r.listWorkers(ctx, x)), nil
+		return r.withoutPlanners(r.leader.Workers(ctx, x)), nil
 	case *transport.GetData:
-		return r.getData(x.Name)
+		return r.leader.Answer(ctx, x)
 	case *transport.Status:
 		if task.RunOf(x.Run) == id {
 			x.Attached = false
-			return r.status.answer(ctx, x)
+			return r.leader.Answer(ctx, x)
 		}
 	case *transport.JobResult:
 		if task.RunOf(x.Run) == id {
-			return r.jobResult(ctx, x.Run)
+			return r.leader.Answer(ctx, x)
 		}
 	case *transport.ReadFile:
 		if x.Run == id {
@@ -60,17 +61,18 @@ func (r *leaderTerm) derive(ctx context.Context, m *transport.Derive) (transport
 }
 
 // readForChecks answers the holder of a job's lease if the job checks a run, and the message reads that run.
-func (r *leaderTerm) readForChecks(ctx context.Context, m *transport.Derive) (_ transport.Message, isRead bool, _ error) {
-	x, err := decodeAs[*transport.ReadFile](m.Message)
-	if err != nil {
+func (r *Service) readForChecks(ctx context.Context, m *transport.Derive) (_ transport.Message, isRead bool, _ error) {
+	inner, err := transport.Decode(m.Message)
+	x, isRead := inner.(*transport.ReadFile)
+	if err != nil || !isRead {
 		return nil, false, nil
 	}
-	job, err := r.catalog.submission(ctx, m.Lease.Run)
+	job, err := r.leader.Submission(ctx, m.Lease.Run)
 	if err != nil {
 		return nil, true, err
 	}
-	isItsRun := x.Run == job.link.Run || job.submit.Name == task.ChecksPrefix+string(x.Run)
-	if task.KindOf(job.manifest) != task.Checks || !isItsRun {
+	isItsRun := x.Run == job.Link.Run || job.Submit.Name == task.ChecksPrefix+string(x.Run)
+	if task.KindOf(job.Manifest) != task.Checks || !isItsRun {
 		return nil, true, transport.Errorf(transport.Refused, "derive", "job %s does not check run %s", m.Lease.Run, x.Run)
 	}
 	reply, err := r.readFor(ctx, m, x)
@@ -78,21 +80,22 @@ func (r *leaderTerm) readForChecks(ctx context.Context, m *transport.Derive) (_ 
 }
 
 // readFor answers a worker's ReadFile, which does not count as a user's download.
-func (r *leaderTerm) readFor(ctx context.Context, by *transport.Derive, m *transport.ReadFile) (transport.Message, error) {
+func (r *Service) readFor(ctx context.Context, by *transport.Derive, m *transport.ReadFile) (transport.Message, error) {
 	m.Command.Party = by.Command.Party
-	reply, _, err := r.cfg.Sink.ReadFile(ctx, r, m)
-	return reply, err
+	return r.leader.ReadFile(ctx, m)
 }
 
 // holdsLease reports whether the sender holds the lease that it names.
-func (r *leaderTerm) holdsLease(m *transport.Derive) bool {
+func (r *Service) holdsLease(m *transport.Derive) bool {
 	var standing coordinator.Standing
-	r.view(func(machine *coordinator.Machine) { standing, _ = machine.Standing(leaseID(m.Lease)) })
+	r.leader.View(func(machine *coordinator.Machine) {
+		standing, _ = machine.Standing(coordinator.Tenure{Run: coordinator.RunID(m.Lease.Run), Pack: uint32(m.Lease.Pack), Epoch: coordinator.Epoch(m.Lease.Epoch)})
+	})
 	return standing.Holder == coordinator.WorkerID(m.Command.Party)
 }
 
 // requirePlanner returns an error unless the sender holds the lease of a plan or a review that it names.
-func (r *leaderTerm) requirePlanner(m *transport.Derive) error {
+func (r *Service) requirePlanner(m *transport.Derive) error {
 	if !task.HoldsNoSlot(m.Lease.Run) || !r.holdsLease(m) {
 		return transport.Errorf(transport.StaleEpoch, "derive", "worker %s does not plan run %s", m.Command.Party, task.RunOf(m.Lease.Run))
 	}
@@ -100,20 +103,27 @@ func (r *leaderTerm) requirePlanner(m *transport.Derive) error {
 }
 
 // record keeps a planner's report.
-func (s *requestService) record(planner transport.RunID, text []byte) error {
+func (r *Service) record(planner transport.RunID, text []byte) error {
 	var report task.Report
 	if err := json.Unmarshal(text, &report); err != nil {
 		return transport.Errorf(transport.Invalid, "derive", "the report: %w", err)
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.reports[planner] = report
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.reports[planner] = report
 	return nil
 }
 
+// Report returns the latest report of a plan or a review that is running.
+func (r *Service) Report(planner transport.RunID) task.Report {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.reports[planner]
+}
+
 // withoutPlanners counts only the packs that occupy slots, from which a planner tells which workers are idle.
-func (r *leaderTerm) withoutPlanners(list *transport.WorkerList) *transport.WorkerList {
-	r.view(func(m *coordinator.Machine) {
+func (r *Service) withoutPlanners(list *transport.WorkerList) *transport.WorkerList {
+	r.leader.View(func(m *coordinator.Machine) {
 		for i := range list.Workers {
 			line := &list.Workers[i]
 			w, _ := m.Worker(coordinator.WorkerID(line.Worker))
@@ -128,7 +138,7 @@ func (r *leaderTerm) withoutPlanners(list *transport.WorkerList) *transport.Work
 }
 
 // submitDerived starts a request's run or one of its jobs, or returns the one that an earlier planner has started.
-func (r *leaderTerm) submitDerived(ctx context.Context, by *transport.Derive, m *transport.Submit) (transport.Message, error) {
+func (r *Service) submitDerived(ctx context.Context, by *transport.Derive, m *transport.Submit) (transport.Message, error) {
 	if m.Manifest.Size == 0 { // as from client.MaySubmit
 		return &transport.Done{}, nil
 	}
@@ -144,32 +154,32 @@ func (r *leaderTerm) submitDerived(ctx context.Context, by *transport.Derive, m 
 	if err := r.unstageInputs(ctx, manifest); err != nil {
 		return nil, err
 	}
-	s, err := r.derived(ctx, requestIn(r.view, id), manifest, task.Link{})
+	s, err := r.derived(ctx, In(r.leader.View, id), manifest, task.Link{})
 	if err != nil {
 		return nil, err
 	}
 	reply := &transport.Submitted{Run: id}
 	if kind == "" {
-		s.submit.AllowedMillis = m.AllowedMillis
+		s.Submit.AllowedMillis = m.AllowedMillis
 	}
-	err = r.admit(ctx, s, func() error {
-		r.requests.changes.Lock()
-		defer r.requests.changes.Unlock()
+	err = r.leader.Admit(ctx, s, func() error {
+		r.changes.Lock()
+		defer r.changes.Unlock()
 		if err := r.requirePlanner(by); err != nil { // the request may have been stopped meanwhile
 			return err
 		}
-		var existing member
-		r.view(func(machine *coordinator.Machine) {
+		var existing Member
+		r.leader.View(func(machine *coordinator.Machine) {
 			if kind != "" {
 				reply.Run = derivedJobID(machine, id, s)
 			}
 			existing = memberOf(machine, reply.Run)
 		})
 		switch {
-		case !existing.exists():
-			return r.create(ctx, reply.Run, s)
+		case !existing.Exists():
+			return r.leader.Create(ctx, reply.Run, s)
 		case kind != "" && (existing.Status == coordinator.Stopped || existing.Status == coordinator.Failed):
-			_, err := r.proposer.propose(ctx, &coordinator.Resume{ID: commandID(m.Command), Run: coordinator.RunID(reply.Run)})
+			_, err := r.leader.Propose(ctx, &coordinator.Resume{ID: CommandID(m.Command), Run: coordinator.RunID(reply.Run)})
 			return err
 		}
 		return nil
@@ -178,9 +188,13 @@ func (r *leaderTerm) submitDerived(ctx context.Context, by *transport.Derive, m 
 }
 
 // derivedJobID returns the ID of a request's job. It depends only on what determines the result.
-func derivedJobID(m *coordinator.Machine, request transport.RunID, s *submission) transport.RunID {
-	kind := task.KindOf(s.manifest)
-	content := fmt.Sprint(kind, "\x00", s.version, "\x00", s.link.Draws, s.manifest.Program, s.manifest.Columns)
+func derivedJobID(m *coordinator.Machine, request transport.RunID, s *Submission) transport.RunID {
+	kind := task.KindOf(s.Manifest)
+	var version string
+	if about, err := store.ParseDescription(s.Manifest.About); err == nil {
+		version = about.Versions.Drey
+	}
+	content := fmt.Sprint(kind, "\x00", version, "\x00", s.Link.Draws, s.Manifest.Program, s.Manifest.Columns)
 	return task.DerivedID(request, kind, firstDigest(content, func(digest string) bool {
 		return !m.WasRemoved(coordinator.RunID(task.DerivedID(request, kind, digest)))
 	}))
@@ -188,17 +202,17 @@ func derivedJobID(m *coordinator.Machine, request transport.RunID, s *submission
 
 // derived returns the submission of a manifest that has no signature but that of a request, whose owner, name and engine
 // it gets. The caller's link is completed.
-func (r *leaderTerm) derived(ctx context.Context, q userRequest, m *transport.Manifest, link task.Link) (*submission, error) {
-	request, err := r.catalog.submission(ctx, q.plan.id)
+func (r *Service) derived(ctx context.Context, q Request, m *transport.Manifest, link task.Link) (*Submission, error) {
+	request, err := r.leader.Submission(ctx, q.Plan.ID)
 	if err != nil {
 		return nil, err
 	}
-	link.Run = q.id
-	if link.Origin, err = request.submit.Manifest.Unpack(ctx, r.catalog.inputs, maxManifest); err != nil {
+	link.Run = q.ID
+	if link.Origin, err = request.Submit.Manifest.Unpack(ctx, r.leader.Inputs, MaxManifest); err != nil {
 		return nil, err
 	}
 	link.Set(m)
-	switch group := request.manifest.Engine; {
+	switch group := request.Manifest.Engine; {
 	case coordinator.HasEngine(group, m.Engine):
 		m.Engine = group
 	case !coordinator.HasEngine(m.Engine, group):
@@ -208,31 +222,36 @@ func (r *leaderTerm) derived(ctx context.Context, q userRequest, m *transport.Ma
 	if err != nil {
 		return nil, err
 	}
-	submit := *request.submit
-	if submit.Manifest, err = transport.Pack(ctx, r.cfg.Transport.Objects(transport.Inputs), text); err != nil {
+	submit := *request.Submit
+	if submit.Manifest, err = transport.Pack(ctx, r.leader.Transport.Objects(transport.Inputs), text); err != nil {
 		return nil, err
 	}
-	return newSubmission(&submit, m), nil
+	return &Submission{Submit: &submit, Manifest: m, Link: link}, nil
 }
 
 // Workers may not write to the bucket Inputs, where they could damage the programs and data of every user. A planner
 // therefore stages its objects in Results, and the leader moves those that a manifest names.
 
 // stagedManifest returns the manifest that a planner submits.
-func (r *leaderTerm) stagedManifest(ctx context.Context, m *transport.Submit) (*transport.Manifest, error) {
+func (r *Service) stagedManifest(ctx context.Context, m *transport.Submit) (*transport.Manifest, error) {
 	if m.Manifest.IsObject() {
 		if err := r.unstage(ctx, transport.Object{Digest: m.Manifest.Digest, Size: m.Manifest.Size}); err != nil {
 			return nil, err
 		}
 	}
-	text, err := m.Manifest.Unpack(ctx, r.catalog.inputs, maxManifest)
+	text, err := m.Manifest.Unpack(ctx, r.leader.Inputs, MaxManifest)
 	if err != nil {
 		return nil, err
 	}
-	return decodeAs[*transport.Manifest](text)
+	inner, err := transport.Decode(text)
+	manifest, ok := inner.(*transport.Manifest)
+	if err == nil && !ok {
+		err = transport.Errorf(transport.Corrupt, "coordinator", "got %s, want %s", transport.NameOf(inner), transport.NameOf(manifest))
+	}
+	return manifest, err
 }
 
-func (r *leaderTerm) unstageInputs(ctx context.Context, m *transport.Manifest) error {
+func (r *Service) unstageInputs(ctx context.Context, m *transport.Manifest) error {
 	objects := append([]transport.Object{m.Program}, m.Columns...)
 	for _, f := range m.Files {
 		objects = append(objects, f.Object)
@@ -247,14 +266,14 @@ func (r *leaderTerm) unstageInputs(ctx context.Context, m *transport.Manifest) e
 
 // unstage moves an object to Inputs, if it is staged. That also replaces a damaged copy. One that is nowhere is reported
 // when it is needed.
-func (r *leaderTerm) unstage(ctx context.Context, x transport.Object) error {
-	inputs, staged := r.cfg.Transport.Objects(transport.Inputs), r.cfg.Transport.Objects(transport.Results)
+func (r *Service) unstage(ctx context.Context, x transport.Object) error {
+	inputs, staged := r.leader.Transport.Objects(transport.Inputs), r.leader.Transport.Objects(transport.Results)
 	isSettled := func() bool { return transport.Lacks(ctx, staged, x) && !transport.Lacks(ctx, inputs, x) }
 	if isSettled() {
 		return nil
 	}
-	r.requests.copying.Lock()
-	defer r.requests.copying.Unlock()
+	r.copying.Lock()
+	defer r.copying.Unlock()
 	if isSettled() {
 		return nil
 	}
@@ -272,15 +291,15 @@ func (r *leaderTerm) unstage(ctx context.Context, x transport.Object) error {
 }
 
 // withdrawDerived removes a job that its planner no longer needs. A result stays, for a planner that replaces this one.
-func (r *leaderTerm) withdrawDerived(ctx context.Context, by *transport.Derive, id transport.RunID) error {
-	r.requests.changes.Lock()
-	defer r.requests.changes.Unlock()
+func (r *Service) withdrawDerived(ctx context.Context, by *transport.Derive, id transport.RunID) error {
+	r.changes.Lock()
+	defer r.changes.Unlock()
 	if err := r.requirePlanner(by); err != nil {
 		return err
 	}
-	var job member
-	r.view(func(m *coordinator.Machine) { job = memberOf(m, id) })
-	if !job.exists() || job.Status == coordinator.Done {
+	var job Member
+	r.leader.View(func(m *coordinator.Machine) { job = memberOf(m, id) })
+	if !job.Exists() || job.Status == coordinator.Done {
 		return nil
 	}
 	return r.removeMember(ctx, job)
