@@ -76,7 +76,7 @@ func TestStopWhilePaused(t *testing.T) {
 	for _, planned := range []bool{true, false} {
 		synctest.Test(t, func(t *testing.T) {
 			ctx, c := t.Context(), startCluster(t, nil)
-			request := task.Request{Pause: task.MinPause, Args: task.Encoded{Body: []byte("{}")}, Lease: prepared.DefaultClusterOptions().Lease}
+			request := task.Request{Pause: task.MinPause, Args: task.Encoded{Body: []byte("{}")}, Lease: dispatch.DefaultClusterOptions().Lease}
 			var id transport.RunID
 			var err error
 			if planned {

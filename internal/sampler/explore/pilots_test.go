@@ -36,7 +36,7 @@ func beforeBlockMap(t *testing.T, m *model.Model, seed uint64) *Explorer {
 	e := New(Target{
 		Given: cfg, Model: modeldata.Model{Model: m}, Bundle: bundle, Engines: engines.SetOf(engines.Host()), Threads: 1,
 		Posterior: func() (*density.Density, error) { return d, nil }, HasPosterior: true, InChains: inChains,
-		Positions: func() ([][]float64, error) { return nil, nil },
+		Positions: func(uint32) ([][]float64, error) { return nil, nil },
 	}, &plan.Plan{}, facts)
 	t.Cleanup(func() { _ = e.Close() })
 	for _, measure := range []func() error{e.AnalyseStructure, e.SearchModes} {
