@@ -12,8 +12,6 @@ import (
 	"math"
 	"slices"
 
-	"gonum.org/v1/gonum/floats"
-
 	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/numeric/vec"
 )
@@ -23,8 +21,8 @@ const (
 	peakExcess = 5
 	// leastConvexity is a second difference of the log density that rounding doesn't explain.
 	leastConvexity = 0.5
-	// negligibleTerm is the log of the share of a radial integral at which it ends.
-	negligibleTerm = -7
+	// negligibleTerm is the share of a radial integral at which it ends.
+	negligibleTerm = 1e-3
 	// mostRadii bounds the evaluations of one.
 	mostRadii = 200
 )
@@ -68,7 +66,7 @@ func (s *search) peakMass() (float64, error) {
 	}
 	masses, below := make([]float64, len(probes)), 0
 	for i, at := range probes {
-		if masses[i] = s.massWithin(b, radius, at.x); !(masses[i] >= peakExcess*share) {
+		if masses[i] = s.massWithin(b, radius, at); !(masses[i] >= peakExcess*share) {
 			below++
 		}
 		if below > len(probes)/2 {
@@ -110,33 +108,33 @@ func (s *search) bendsUpwards(b *ball) bool {
 	return numeric.IsFinite(b.height) && b.height > there && b.height+there-float64(2*halfway) > leastConvexity
 }
 
-// massWithin returns the probability of lying within a radius, given the direction of the draw x.
-func (s *search) massWithin(b ball, radius float64, x []float64) float64 {
-	dimension, own := float64(len(x)), b.radius(x)
+// massWithin returns the probability of lying within a radius, given the direction of a draw.
+func (s *search) massWithin(b ball, radius float64, at probe) float64 {
+	dimension, edge := float64(len(at.x)), math.Log(radius/b.radius(at.x))
 	// The mass of a normal component lies in a shell whose log radius has the variance 1 / (2 dimension).
 	step := 0.5 / math.Sqrt(dimension)
-	// term is the log of the integrand at the log radius u, both relative to the edge of a ball with the mode's density.
-	term := func(u float64) float64 {
-		value := s.LogDensity(b.towards(x, radius/own*math.Exp(u)))
-		if !numeric.IsFinite(value) {
-			return math.Inf(-1)
+	// The integrand over the log radius u. Both are relative to the draw's.
+	integrand := func(logDensity, u float64) float64 {
+		if !numeric.IsFinite(logDensity) {
+			return 0
 		}
-		return value - b.height + float64(dimension*u)
+		return math.Exp(logDensity - at.logDensity + float64(dimension*u))
 	}
-	inner, outer := math.Inf(-1), math.Inf(-1)
+	term := func(u float64) float64 { return integrand(s.LogDensity(b.towards(at.x, math.Exp(u))), u) }
+	inner, outer := 0.0, 0.0
 	for i := range mostRadii {
-		u := -(float64(i) + 0.5) * step
-		if float64(dimension*u) < inner+negligibleTerm {
+		u := edge - float64((float64(i)+0.5)*step)
+		if integrand(b.height, u) < negligibleTerm*inner {
 			break
 		}
-		inner = floats.LogSumExp([]float64{inner, term(u)})
+		inner += term(u)
 	}
 	for i := range mostRadii {
-		u := (float64(i) + 0.5) * step
+		u := edge + float64((float64(i)+0.5)*step)
 		last := term(u)
-		if outer = floats.LogSumExp([]float64{outer, last}); radius*math.Exp(u) > own && last < outer+negligibleTerm {
+		if outer += last; u > 0 && last < negligibleTerm*outer {
 			break
 		}
 	}
-	return 1 / (1 + math.Exp(outer-inner))
+	return 1 / (1 + outer/inner)
 }

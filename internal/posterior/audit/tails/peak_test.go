@@ -26,7 +26,7 @@ func TestPeak(t *testing.T) {
 		for seed := range uint64(10) {
 			p := posterior(wide(0, c.dimension, c.share, c.width), gaussian, seed, 4000, c.dimension)
 			p.Mode = make([]float64, c.dimension)
-			// The slab's mass along a ray varies with the direction not at all, so only the ball's radius is random.
+			// Every direction has the same mass, so only the ball's radius is random.
 			if got, err := Find(p, ample); err != nil || got.Peak != (c.want > 0) || math.Abs(got.Mass-c.want) > 0.02 {
 				t.Errorf("%+v, seed %d: got %+v, %v", c, seed, got, err)
 			}
