@@ -37,6 +37,9 @@ func (p *Sampler) givenPositions(attempt uint32) ([][]float64, error) {
 		return nil, nil
 	}
 	if x := p.restoredFrom; x != nil {
+		if attempt > 0 {
+			return x.Redrawn, nil
+		}
 		return x.Positions, nil
 	}
 	columns := p.Model.Columns

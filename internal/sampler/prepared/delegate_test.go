@@ -60,6 +60,15 @@ func wideModel() modeldata.Model {
 	})
 }
 
+// nonCentredWalk has steps that the audit replaces by states.
+func nonCentredWalk() modeldata.Model {
+	return modelOf(func(c *model.Context) {
+		states := testmodels.Standard(c, "z", 250).Cumsum(0).Mul(c.Sample("scale", dist.HalfNormal(1)))
+		y := testmodels.NewGenerator(1).Normals(250, 1)
+		c.Factor("y", dist.Normal(states, 1).LogProb(tensor.Lift(y)).Sum())
+	})
+}
+
 func TestJobsGiveTheSamePlan(t *testing.T) {
 	for name, test := range map[string]struct {
 		model  modeldata.Model
@@ -69,6 +78,7 @@ func TestJobsGiveTheSamePlan(t *testing.T) {
 	}{
 		"starts in a mode": {model: wideModel(), change: func(c *plan.Config) { c.Warmup, c.Draws = 100, 100 }, jobs: 1, placed: true},
 		"initial values":   {model: localLevel(t, 250), change: func(c *plan.Config) { c.Init.Text = []byte(`{"scale": 0.5}`) }, jobs: 1},
+		"random steps":     {model: nonCentredWalk(), change: func(c *plan.Config) { c.Init.Text = []byte(`{"scale": 0.5}`) }, jobs: 1},
 		"quick":            {model: modelOf(lightMode), change: func(*plan.Config) {}, placed: true},
 	} {
 		cfg, cluster := plan.DefaultConfig(), &loopback{}

@@ -32,6 +32,7 @@ type Portable struct {
 	Columns   []model.Column
 	Mixed     bool
 	Positions [][]float64 // the user's initial values, unconstrained
+	Redrawn   [][]float64 // their second attempt, as in audit.Options
 	Sources   []string    // as in job.Job
 	// WithoutJacobians is the result of Model.WithoutJacobians, if the job needs it.
 	WithoutJacobians *model.Bundle
@@ -69,6 +70,10 @@ func (b *builder) portable() *Portable {
 	if err != nil { // the audit reports it
 		return nil
 	}
+	redrawn, err := b.givenPositions(1)
+	if err != nil {
+		return nil
+	}
 	x := &Portable{
 		Config:    b.given,
 		Facts:     b.facts,
@@ -76,6 +81,7 @@ func (b *builder) portable() *Portable {
 		Bundle:    b.Bundle,
 		Mixed:     b.Model.Precision() == model.Mixed,
 		Positions: positions,
+		Redrawn:   redrawn,
 		Sources:   b.Model.Sources(),
 	}
 	if b.Model.Rows != nil {
