@@ -8,7 +8,7 @@ import (
 	"github.com/drey-sampler/drey/internal/store"
 )
 
-// checkWarnings returns the console's lines for a mode or a tail that a chain missed. All chains may miss the same one, so
+// checkWarnings returns the console's lines for a mode, a peak or a tail that a chain missed. All chains may miss the same one, so
 // that the client's R-hat passes.
 func checkWarnings(d results.Draws) (lines string, _ error) {
 	modes, err := results.ModesOf(d)
@@ -22,6 +22,8 @@ func checkWarnings(d results.Draws) (lines string, _ error) {
 		lines = fmt.Sprintf("Warning: %s of this chain.\n", search.Reason)
 	case search.Status == results.Failed:
 		lines = fmt.Sprintf("Warning: %s.\n", search.Reason)
+	case beyond.Status == results.Failed && s.TailCheck().Peak:
+		lines = fmt.Sprintf("Warning: %s, so intervals may be too wide.\n", beyond.Reason)
 	case beyond.Status == results.Failed: // a missed mode would explain it
 		lines = fmt.Sprintf("Warning: %s: this chain never went there, so intervals may be too narrow.\n", beyond.Reason)
 	case len(s.Run.SampledModes) > 0 && search.Coarse:

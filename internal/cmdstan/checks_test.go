@@ -18,6 +18,15 @@ model { target += log_mix(0.05, normal_lpdf(x | 0, 1e5), normal_lpdf(x | 0, 1));
 	}
 }
 
+func TestPeakReachesClients(t *testing.T) {
+	run := store.Run{TailCheck: &store.TailCheck{MissedMass: 0.4, Peak: true}}
+	run.Settings.Chains, run.Schema.SampleStats = 1, true
+	got, err := checkWarnings(results.NewMemory(run))
+	if !strings.Contains(got, "in a narrow peak") || !strings.HasSuffix(got, "intervals may be too wide.\n") || err != nil {
+		t.Errorf("got %q, %v", got, err)
+	}
+}
+
 func TestIncompleteSearchReachesClients(t *testing.T) {
 	run := store.Run{ModeSearch: &store.ModeSearch{Searches: 32, Optima: 30, Incomplete: true}}
 	run.Settings.Chains, run.Schema.SampleStats = 1, true
