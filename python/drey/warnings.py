@@ -64,7 +64,7 @@ class EBFMIWarning(DreyWarning):
 
 
 class UnexploredTailsWarning(DreyWarning):
-    """A tail has mass that the draws lack."""
+    """A tail or a narrow peak has mass that the draws lack."""
 
     kind = "unexplored_tails"
 

@@ -102,7 +102,7 @@ func unreliableEvidence(s *results.Summary) string {
 	case s.Divergences > 0 || slices.ContainsFunc(s.Parameters, func(p results.Parameter) bool { return p.RHat > s.RHatThreshold() }):
 		return "The log evidence is estimated from these draws: while they have divergences or a high R-hat, it may be off by more than its standard error."
 	case tailWarning(s) != "":
-		return "The log evidence may be too low, because the draws miss mass in the tails."
+		return "The log evidence may be too low, because the draws miss mass in a tail or a peak."
 	}
 	return ""
 }
