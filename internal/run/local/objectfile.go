@@ -138,7 +138,7 @@ func (o *objectFile) has(m *coordinator.Machine) bool {
 	}
 	for _, run := range m.Runs() {
 		for _, report := range m.Reports(run) {
-			if len(report) == len(transport.Digest{}) { // see shell.reportOf
+			if len(report) == len(transport.Digest{}) { // see shell.decodeReport
 				var err error
 				if report, err = o.Get(context.Background(), transport.Digest(report), transport.MaxMessage); err != nil {
 					return false

@@ -36,7 +36,7 @@ const (
 	// notedAfter is how many measurements must show such a speed first. It outlasts a burst of other work of about ten seconds.
 	notedAfter = 4
 	// speedMemory is how long a weight lasts without a measurement. While passes go on, the trials of a worker that is left out
-	// renew it (worker/trial.go).
+	// renew it (worker/peers/trial.go).
 	speedMemory = 5 * time.Minute
 	// lateMemory is how long a peer that was overdue in a pool is reported: a little longer than workers skip it.
 	lateMemory = 40 * time.Second
