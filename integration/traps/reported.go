@@ -29,6 +29,9 @@ func reportedTargets() []target {
 		simulated("three-clusters", threeClusters),
 		simulated("spectral-peak", spectralPeak),
 		spike("spike-at-the-centre", 2, 0.9, 0, 0.001),
+		withNuisance("spike-and-slab", "target += log_mix(0.5, normal_lpdf(x | 0, 0.001), normal_lpdf(x | 0, 1));", func(x float64) float64 {
+			return math.Log(math.Exp(logNormal(x, 0.001)) + math.Exp(logNormal(x, 1)))
+		}),
 		simulated("rare-cell", rareCell(300_000, [2]float64{1, 1}, "interaction")),
 		simulated("rare-reference-cell", rareCell(40_000, [2]float64{0, 0}, "intercept")),
 	)

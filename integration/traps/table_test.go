@@ -28,7 +28,7 @@ func TestTable(t *testing.T) {
 
 func TestSelection(t *testing.T) {
 	for flags, want := range map[[2]string]int{
-		{"reported", ""}: 14, {"reserved", ""}: 10, {"ordinary", ""}: 10, {"natural", ""}: 10,
+		{"reported", ""}: 15, {"reserved", ""}: 10, {"ordinary", ""}: 10, {"natural", ""}: 10,
 		{"cauchy,funnel-.*", "nuts,chains-.*"}: 16, {"healthy, large,cauchy", ""}: 19,
 		{"cauchy", "all"}: len(routes), {"cauchy,nothing", ""}: 0, {"cauchy", "nothing"}: 0, {"(", ""}: 0,
 	} {

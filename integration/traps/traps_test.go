@@ -55,7 +55,7 @@ func (c *cell) saying(pattern string) (count int) {
 // TestQuickTraps is the quick part of make traps. Without the warnings about necks and peaks its traps fail it.
 func TestQuickTraps(t *testing.T) {
 	var out strings.Builder
-	pattern := "^(hidden-neck|normal-gamma|spike-at-the-centre|eight_schools|centred-strong-data|normal-sample-6|exponential|gumbel)$"
+	pattern := "^(hidden-neck|normal-gamma|spike-at-the-centre|spike-and-slab|eight_schools|centred-strong-data|normal-sample-6|exponential|gumbel)$"
 	if err := run(t.Context(), []string{"-models", pattern, "-seeds", "12"}, &out, io.Discard); err != nil {
 		t.Errorf("%v\n%s", err, &out)
 	}
@@ -217,7 +217,7 @@ func TestFewDraws(t *testing.T) {
 // TestTailWhereVariancesTradePlaces: 0.3 % of a local level's posterior lies where its noise vanishes and its steps grow. A map that
 // doesn't follow that tail makes the chains either miss it or stick there.
 func TestTailWhereVariancesTradePlaces(t *testing.T) {
-	if got := measured(t, named(t, "local_level_unknown_scales"), routeNamed("default"), 109, 7).tally(); got.wrongSilent > 0 {
+	if got := measured(t, named(t, "local_level_unknown_scales"), routeNamed("default"), 113, require.Size(1, 12)).tally(); got.wrongSilent > 0 {
 		t.Errorf("%+v", got)
 	}
 }

@@ -80,7 +80,11 @@ func TailFinding(run *store.Run, draws int) string {
 func MissedTail(run *store.Run) string {
 	check := run.TailCheck
 	if check.Peak {
-		return fmt.Sprintf("%.0f %% of the posterior lies in a narrow peak at its mode, which has almost none of the draws", 100*float64(check.MissedMass))
+		where := "its mode"
+		if check.Parameter != "" {
+			where = "the mode of " + check.Parameter
+		}
+		return fmt.Sprintf("%.0f %% of the posterior lies in a narrow peak at %s, which has almost none of the draws", 100*float64(check.MissedMass), where)
 	}
 	where := "far out in several parameters at once"
 	if check.Parameter != "" {

@@ -55,7 +55,20 @@ func TestPeakWithItsDraws(t *testing.T) {
 	}
 }
 
-// TestPeakCostsLittle: a log-concave posterior takes three more evaluations.
+// TestPeakInSomeCoordinates: the result names the site, or the coordinate, that has the peak.
+func TestPeakInSomeCoordinates(t *testing.T) {
+	for _, c := range []struct{ from, to, site, axis int }{{0, 1, 0, 0}, {1, 4, 1, Several}, {9, 10, 2, 9}} {
+		for seed := range uint64(10) {
+			p := posterior(wide(c.from, c.to, 0.5, 1e-5), gaussian, seed, 4000, 1, 3, 20)
+			p.Mode = make([]float64, 24)
+			if got, err := Find(p, ample); err != nil || !got.Peak || got.Site != c.site || got.Axis != c.axis || math.Abs(got.Mass-0.5) > 0.02 {
+				t.Errorf("%+v, seed %d: got %+v, %v", c, seed, got, err)
+			}
+		}
+	}
+}
+
+// TestPeakCostsLittle: a log-concave posterior takes at most two more evaluations for each of its 21 lines.
 func TestPeakCostsLittle(t *testing.T) {
 	count := func(mode []float64) (calls int) {
 		p := posterior(func(x []float64) float64 { calls++; return standard(x) }, gaussian, 1, 4000, 20)
@@ -65,7 +78,7 @@ func TestPeakCostsLittle(t *testing.T) {
 		}
 		return calls
 	}
-	if with, without := count(make([]float64, 20)), count(nil); with != without+3 {
+	if with, without := count(make([]float64, 20)), count(nil); with <= without || with > without+2*21 {
 		t.Errorf("%d evaluations with a mode, and %d without", with, without)
 	}
 }

@@ -104,10 +104,7 @@ func Find(p Posterior, budget int) (Result, error) {
 	}
 	found, err := s.confirm(s.screen(lines))
 	if err == nil && found.Mass == 0 {
-		var mass float64
-		if mass, err = s.peakMass(); mass > 0 {
-			found = Result{Mass: mass, Site: Several, Axis: Several, Peak: true}
-		}
+		found, err = s.findPeak(lines)
 	}
 	found.Coarse = s.coarse
 	return found, err
@@ -297,17 +294,22 @@ func (s *search) confirm(flagged []*line) (worst Result, _ error) {
 	return worst, nil
 }
 
-// medianOdds returns the median of a region's odds over the probes, or 0 as soon as most of them are below its limit.
+// medianOdds is medianAbove for a region's odds.
 func (s *search) medianOdds(r region, probes []probe) float64 {
-	odds, below := make([]float64, len(probes)), 0
+	return medianAbove(probes, r.limit, func(at probe) float64 { return r.oddsBeyond(s.evaluate, at, r.reach) })
+}
+
+// medianAbove returns the median of an estimate over the probes, or 0 as soon as most of them don't reach a limit.
+func medianAbove(probes []probe, limit float64, estimate func(probe) float64) float64 {
+	estimates, below := make([]float64, len(probes)), 0
 	for i, at := range probes {
-		if odds[i] = r.oddsBeyond(s.evaluate, at, r.reach); odds[i] < r.limit {
+		if estimates[i] = estimate(at); !(estimates[i] >= limit) {
 			below++
 		}
 		if below > len(probes)/2 {
 			return 0
 		}
 	}
-	slices.Sort(odds)
-	return odds[len(odds)/2]
+	slices.Sort(estimates)
+	return estimates[len(estimates)/2]
 }
