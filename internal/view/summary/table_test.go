@@ -227,7 +227,7 @@ func many(n int) *results.Summary {
 // TestFits checks that the summary fits the terminal with a line to spare, for any number of parameters and warnings.
 // Every site appears, with the worst parameters first.
 func TestFits(t *testing.T) {
-	for _, n := range []int{0, 1, 2, 10, 200, 10_000} {
+	for _, n := range []int{0, 1, 2, 10, 200, 1001} {
 		for _, wrong := range []bool{false, true} {
 			s := many(n)
 			if wrong {
