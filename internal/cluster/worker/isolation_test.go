@@ -146,7 +146,7 @@ func TestMemoryLimit(t *testing.T) {
 func endless(c *model.Context, _ schools) {
 	x := c.Sample("x", dist.Normal(0, 1))
 	sum := tensor.While(x.StopGradient().Abs(), func(s tensor.Value) tensor.Value { return s.Ge(0) },
-		func(s tensor.Value) tensor.Value { return s.Add(s.Add(1).Pow(-2)) })
+		func(s tensor.Value) tensor.Value { return s.Add(1) })
 	c.Factor("sum", sum.StopGradient())
 }
 
