@@ -169,7 +169,7 @@ func (s *search) matters(o *optimum) bool { return o.logMass > s.found[0].logMas
 // basin returns the known mode that g belongs to, or nil.
 func (s *search) basin(g *marginal.Normal) *optimum {
 	for _, o := range s.found {
-		if (near(s.Problem, o.Mode, g) && !s.towersOver(o, g)) || (s.Diagonal && s.connected(o.Normal, g)) {
+		if s.belongsTo(o, g) || (s.Diagonal && s.connected(o.Normal, g)) {
 			return o
 		}
 	}
@@ -179,11 +179,16 @@ func (s *search) basin(g *marginal.Normal) *optimum {
 	return nil
 }
 
+// belongsTo reports whether g lies in a known mode.
+func (s *search) belongsTo(o *optimum, g *marginal.Normal) bool {
+	return near(s.Problem, o.Mode, g) && !s.towersOver(o, g)
+}
+
 // towersOver reports whether g is far higher than a mode, and so in another, however near. The standard deviations of a broad
-// optimum, where only the prior acts, can span the narrow peaks of the likelihood. With local parameters it is false, since
-// the bound is too noisy.
+// optimum, where only the prior acts, can span the narrow peaks of the likelihood. The noise of the bound grows as the
+// square root of the number of local parameters.
 func (s *search) towersOver(o *optimum, g *marginal.Normal) bool {
-	return len(s.Z) == 0 && g != o.Normal && s.Bound(g) > o.height-modemass.Negligible
+	return !(s.Diagonal && len(s.Z) > 0) && g != o.Normal && s.Bound(g) > o.height-modemass.Negligible+math.Sqrt(float64(len(s.Z)))
 }
 
 // mayHaveCollapsed reports whether o or g may be a false optimum of the mean-field bound, at which a group of effects has
@@ -213,7 +218,7 @@ func (s *search) connected(a, b *marginal.Normal) bool {
 	return values[0] > min(values[1], values[2])+modemass.Negligible
 }
 
-// near reports whether g belongs to a known mode. Symmetric modes, as in a factor model, differ only in x, and the modes
+// near reports whether g is within a few standard deviations of a known mode. Symmetric modes, as in a factor model, differ only in x, and the modes
 // of one effect only in one element.
 func near(p *marginal.Problem, known *marginal.Mode, g *marginal.Normal) bool {
 	if !known.Within(g.Theta, sameMode) {

@@ -17,6 +17,7 @@ import (
 type scoutEnd struct {
 	mode         *marginal.Mode // as from locate
 	sawConvexity bool
+	sawValley    bool
 }
 
 // scout sends rounds of scouts until there have been enough, or they have taken a budget. Any sign of further modes calls for
@@ -39,7 +40,7 @@ func (s *search) scout(enough, budget int) {
 			if e.sawConvexity || len(s.Z) > 0 { // given its local parameters, even a factor model is concave
 				enough = max(enough, fewScouts)
 			}
-			if !slices.Contains(known, o) {
+			if e.sawValley || !slices.Contains(known, o) {
 				enough = max(enough, manyScouts)
 			}
 			isNew := len(s.found) > optima
@@ -111,7 +112,7 @@ func (s *search) sendScout(i int, known []*optimum, elements []int) scoutEnd {
 			m = &marginal.Mode{Normal: known[k].Normal}
 		}
 	}
-	return scoutEnd{mode: s.unlessCut(m), sawConvexity: chain.sawConvexity}
+	return scoutEnd{mode: s.unlessCut(m), sawConvexity: chain.sawConvexity, sawValley: chain.sawValley}
 }
 
 // dispersedIn returns the θ of a mode, with some elements in Stan's range of starts.

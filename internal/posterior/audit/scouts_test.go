@@ -41,15 +41,36 @@ func TestScoutsFindModesInOtherUnits(t *testing.T) {
 	}
 }
 
-// TestPeakWithinBroadMode has a peak that lies 1.6 standard deviations from the prior's mode, where the climbs end.
+// TestPeakWithinBroadMode has a peak that lies 1.6 standard deviations from the prior's mode, where the climbs end, with and
+// without local parameters.
 func TestPeakWithinBroadMode(t *testing.T) {
+	for _, locals := range []int{0, 40} {
+		run := testmodels.RunOf(func(c *model.Context) {
+			x := c.Sample("x", dist.Normal(550, 80))
+			c.Factor("line", x.Sub(677.0).Square().Div(-200.0).Exp().Mul(40.0))
+			if locals > 0 {
+				c.Plate("groups", locals).Sample("z", dist.Normal(0, 1))
+			}
+		})
+		for seed := range uint64(5) {
+			a := testmodels.Audit(t, testmodels.Target(run, testmodels.FirstGlobal(1, locals)), testmodels.AuditOptions(run, seed))
+			if _, m := a.Heaviest(); math.Abs(m.Theta[0]-677) > 1 {
+				t.Errorf("%d local parameters, seed %d: the heaviest mode is at %v", locals, seed, m.Theta)
+			}
+		}
+	}
+}
+
+// TestValleyCallsForMoreScouts has a peak too narrow for 32 scouts, behind a valley that they do meet.
+func TestValleyCallsForMoreScouts(t *testing.T) {
 	run := testmodels.RunOf(func(c *model.Context) {
 		x := c.Sample("x", dist.Normal(550, 80))
-		c.Factor("line", x.Sub(677.0).Square().Div(-200.0).Exp().Mul(40.0))
+		bump := func(width float64) tensor.Value { return x.Sub(700.0).Div(width).Square().Div(-2.0).Exp() }
+		c.Factor("line", bump(0.5).Mul(90.0).Sub(bump(40).Mul(30.0)))
 	})
-	for seed := range uint64(5) {
+	for seed := range uint64(10) {
 		a := testmodels.Audit(t, testmodels.Target(run, testmodels.FirstGlobal(1, 0)), testmodels.AuditOptions(run, seed))
-		if _, m := a.Heaviest(); math.Abs(m.Theta[0]-677) > 1 {
+		if _, m := a.Heaviest(); math.Abs(m.Theta[0]-700) > 1 {
 			t.Errorf("seed %d: the heaviest mode is at %v", seed, m.Theta)
 		}
 	}

@@ -150,7 +150,7 @@ func combined(origin, a, b *optimum) *marginal.Normal {
 // parameter in the mode where it is.
 func (s *search) admit(modes []*optimum, guess *marginal.Normal) []*optimum {
 	isKnown := func(g *marginal.Normal) bool {
-		return slices.ContainsFunc(modes, func(o *optimum) bool { return near(s.Problem, o.Mode, g) })
+		return slices.ContainsFunc(modes, func(o *optimum) bool { return s.belongsTo(o, g) })
 	}
 	var found *optimum
 	err := s.Limited(s.budget.Stage, func() {

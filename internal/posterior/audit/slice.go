@@ -21,6 +21,8 @@ type sliceChain struct {
 	gradient []float64 // likewise
 	// sawConvexity says that the log density was not concave along some slice. Otherwise no slice had a second mode.
 	sawConvexity bool
+	// sawValley says that it fell along some slice and then rose again, so that slice had one.
+	sawValley bool
 }
 
 // chainAt returns a chain whose moves change theta.
@@ -95,6 +97,7 @@ func (c *sliceChain) probe(k int, step float64) (value float64, gradient []float
 	excess := max(rise-float64(step*c.gradient[k]), float64(step*there.Global[k])-rise)
 	if excess > minDip+float64(roundingShare*(math.Abs(c.value)+math.Abs(there.Value))) {
 		c.sawConvexity = true
+		c.sawValley = c.sawValley || (rise < -minDip && float64(step*there.Global[k]) > minDip)
 	}
 	return there.Value, there.Global
 }

@@ -19,9 +19,9 @@ const (
 
 // Scouts.
 const (
-	// There are MinStarts while the whole density seems concave, fewScouts while all return to known modes with mass, and otherwise
-	// manyScouts. Before chains jump, scoutsBeforeJumps follow. Resource bounds: 32 for every model made quick regressions a
-	// quarter slower.
+	// There are MinStarts while the whole density seems concave, fewScouts while all return to known modes with mass and meet no
+	// valley, and otherwise manyScouts. Before chains jump, scoutsBeforeJumps follow. Resource bounds: 32 for every model made
+	// quick regressions a quarter slower.
 	fewScouts, manyScouts, scoutsBeforeJumps = 32, 256, 1024
 	// A round has scoutsPerRound. Later ones can stop where those did.
 	scoutsPerRound = 16

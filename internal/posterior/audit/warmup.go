@@ -95,7 +95,7 @@ func (s *search) optimumAround(point []float64) *optimum {
 	for _, o := range s.found {
 		g := *o.Normal
 		g.Theta, g.Mean = point[:len(o.Theta)], point[len(o.Theta):]
-		if near(s.Problem, o.Mode, &g) {
+		if s.belongsTo(o, &g) {
 			return o
 		}
 	}
