@@ -218,8 +218,8 @@ func (s *search) connected(a, b *marginal.Normal) bool {
 	return values[0] > min(values[1], values[2])+modemass.Negligible
 }
 
-// near reports whether g is within a few standard deviations of a known mode. Symmetric modes, as in a factor model, differ only in x, and the modes
-// of one effect only in one element.
+// near reports whether g is within a few standard deviations of a known mode. Symmetric modes, as in a factor model, differ
+// only in x, and the modes of one effect only in one element.
 func near(p *marginal.Problem, known *marginal.Mode, g *marginal.Normal) bool {
 	if !known.Within(g.Theta, sameMode) {
 		return false

@@ -21,7 +21,7 @@ func (a *Audit) Positions() ([][]float64, error) {
 	return a.target.toPositions(points)
 }
 
-// longestRecorded bounds the position in a run's record. A peak in only a few of many coordinates is too low for the check.
+// longestRecorded bounds the position in a run's record. A resource bound: the summary's JSON repeats it.
 const longestRecorded = 100
 
 // recordedPosition returns the unconstrained centre of the heaviest mode, or nil if it isn't stored.
@@ -29,9 +29,10 @@ func (a *Audit) recordedPosition() ([]float64, error) {
 	if a.target.Run.Manifest.Dimension > longestRecorded {
 		return nil, nil
 	}
-	positions, err := a.Positions()
-	if len(positions) == 0 || slices.ContainsFunc(positions[0], numeric.NotFinite) {
+	best := a.search.found[0]
+	positions, err := a.target.toPositions([][]float64{a.search.Joined(best.Theta, best.Mean)})
+	if err != nil || slices.ContainsFunc(positions[0], numeric.NotFinite) {
 		return nil, err
 	}
-	return positions[0], err
+	return positions[0], nil
 }

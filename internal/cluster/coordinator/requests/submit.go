@@ -116,7 +116,7 @@ func labelOf(name string) string {
 	return cmp.Or(label, "run")
 }
 
-// owner identifies the user to whom a key belongs. Those who share a certificate have keys of their own.
+// owner identifies the user to whom a key belongs. Users who share a certificate have separate keys.
 func (s *Submission) owner() string { return s.Submit.Command.Party.Name() + "\x00" + s.User }
 
 // firstDigest returns the first of a text's digests that suits. The ID of a removed run is never used again, so the next
