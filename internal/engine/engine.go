@@ -30,6 +30,9 @@ type Options struct {
 	Donate []Donation
 	// Seldom says that the program runs a few times at most: an engine whose compiler takes long may make slower code sooner.
 	Seldom bool
+	// Fixed lists the parameters that keep their elements over many runs, as data do. An engine may compute what depends
+	// on them alone only once after each change. None may be donated.
+	Fixed []int
 }
 
 // Donation makes parameter In hold result Out after each Run, so that the state of a loop that the host drives stays in
