@@ -5,16 +5,13 @@ import (
 	"math"
 	"math/rand/v2"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/drey-sampler/drey/internal/dev/require"
 	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/internal/engine/xla"
-	"github.com/drey-sampler/drey/internal/format/shards"
-	"github.com/drey-sampler/drey/internal/rows/pass"
-	"github.com/drey-sampler/drey/internal/rows/pass/passtest"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/run/local/localtest"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
@@ -91,118 +88,24 @@ func TestPacksFitDevices(t *testing.T) {
 	}
 }
 
-// metered counts the bytes of the arrays that the host copies to an engine's devices.
-type metered struct {
-	engine.Accelerator
-	bytes *atomic.Int64
-}
-
-func (e metered) Compile(f *tensor.Func, opt engine.Options) (engine.Executable, error) {
-	x, err := e.Accelerator.Compile(f, opt)
-	return meteredProgram{x, e.bytes}, err
-}
-
-type meteredProgram struct {
-	engine.Executable
-	bytes *atomic.Int64
-}
-
-func (x meteredProgram) NewSession() (engine.Session, error) {
-	s, err := x.Executable.NewSession()
-	return meteredSession{s, x.bytes}, err
-}
-
-type meteredSession struct {
-	engine.Session
-	bytes *atomic.Int64
-}
-
-func (s meteredSession) Put(param int, data []byte) error {
-	if len(data) > 16 { // smaller ones control a call, and the number of calls depends on timing
-		s.bytes.Add(int64(len(data)))
-	}
-	return s.Session.Put(param, data)
-}
-
-// meteredPlan returns a plan and its engine, metered.
-func meteredPlan(t *testing.T, cfg plan.Config, rows int) (*prepared.Sampler, metered) {
+func groupedPlan(t *testing.T, cfg plan.Config, rows int) *prepared.Sampler {
 	t.Helper()
 	p, err := prepared.New(cfg, groupedModel(t, rows))
 	if err != nil {
 		t.Fatal(err)
 	}
-	return p, metered{p.Engines.Main.(engine.Accelerator), new(atomic.Int64)}
-}
-
-// TestShardsStayOnDevices checks that a pass copies only the shards that the devices have no room for, and that its sums
-// do not depend on where they are.
-func TestShardsStayOnDevices(t *testing.T) {
-	const shards = 6
-	var first float64
-	for _, c := range []struct {
-		devices string
-		held    int
-	}{{"3x2MB", shards}, {"1x3MB", 4}} { // a shard has 330 kB, and a pass needs one more and 720 kB of temporaries
-		cfg := onVirtual(t, c.devices)
-		cfg.ShareRows = plan.Yes
-		p, e := meteredPlan(t, cfg, shards*pass.ShardRows)
-		rows, err := pass.NewPass(e, p.Run.Surrogate, p.Run.Columns, nil, 1)
-		if err != nil {
-			t.Fatal(err)
-		}
-		var sums []pass.Sum
-		for range 2 {
-			e.bytes.Store(0)
-			if sums, err = rows.Sums(t.Context(), pass.Gradient, [][]float64{{0.1, 0.2, 0.3, 0.4}}); err != nil {
-				t.Fatal(err)
-			}
-		}
-		if first == 0 {
-			first = sums[0].Value
-		}
-		if copied := e.bytes.Load(); rows.Held() != c.held || (copied < 1000) != (c.held == shards) || sums[0].Value != first {
-			t.Errorf("%s: %d shards held, %d bytes copied, sum %v; want %d and %v", c.devices, rows.Held(), copied, sums[0].Value, c.held, first)
-		}
-		if err := rows.Close(); err != nil {
-			t.Error(err)
-		}
-	}
-}
-
-// TestChainsAreABatch checks passes of several positions, on the host and on a device that holds the shards.
-func TestChainsAreABatch(t *testing.T) {
-	for _, devices := range []string{"", "1x100MB"} {
-		cfg := onVirtual(t, devices)
-		cfg.ShareRows = plan.Yes
-		p, _ := meteredPlan(t, cfg, pass.ShardRows+100)
-		s := p.Run.Surrogate
-		columns, err := pass.NamedColumns(p.Run.Columns, s.Columns)
-		if err != nil {
-			t.Fatal(err)
-		}
-		table, err := shards.Of(columns)
-		if err != nil {
-			t.Fatal(err)
-		}
-		var positions [][]float64
-		for i := range 6 {
-			positions = append(positions, []float64{0.1, 0.2, 0.3, float64(i) / 10})
-		}
-		if !passtest.Check(t, p.Engines.Main, &pass.Program{Density: s.Sum, Columns: s.Columns, Often: pass.Gradient}, table, positions) {
-			t.Errorf("devices %q: there is no force", devices)
-		}
-	}
+	return p
 }
 
 // TestSubsamplesStayOnDevice checks that HMCECS gathers its subsamples on the device: once its first audit has loaded
-// the shards, 15 draws copy only positions to it, for audits and to be constrained.
+// the table, 15 draws copy only positions to it, for audits and to be constrained.
 func TestSubsamplesStayOnDevice(t *testing.T) {
-	const drawBuffer = 2 * 1024 * 4 * 8 // chains × capacity × parameters × bytes; metered sessions can't lend it
-	const picks = 2 * 128 * 4           // chains × rows of a chunk × bytes
+	const positions = 15 * 8 * 4 * 8 // draws × lanes of a pass × parameters × bytes
+	const picks = 2 * 128 * 4        // chains × rows of a chunk × bytes
 	cfg := onVirtual(t, "1x100MB")
 	cfg.Kernel, cfg.Chains, cfg.Warmup, cfg.Adapt = string(chain.HMCECS), 2, 20, plan.AdaptPerChain
-	p, e := meteredPlan(t, cfg, 20_000)
-	program, err := chain.Compile(e, p.Run.Bundle, p.Run.Columns, p.Chain, p.Starts)
+	p := groupedPlan(t, cfg, 20_000)
+	program, err := chain.Compile(p.Engines.Main, p.Run.Bundle, p.Run.Columns, p.Chain, p.Starts)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -211,13 +114,14 @@ func TestSubsamplesStayOnDevice(t *testing.T) {
 		t.Fatal(err)
 	}
 	chains := []*chain.Chain{program.NewChain(0, p.Starts[0]), program.NewChain(1, p.Starts[1])}
-	for _, draws := range []int{15, 30} {
-		e.bytes.Store(0)
+	var before int64
+	for _, draws := range []int{15, 30, 45} { // the first two also fill both sets of buffers with zeros
+		before = engines.Usage(p.Engines.Main).BytesToDevice
 		if err := w.Advance(chains, chain.Goal{Draws: draws, Slice: time.Hour}, discard{}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if copied := e.bytes.Load(); !chains[1].Done(30) || copied > drawBuffer+picks+1000 {
+	if copied := engines.Usage(p.Engines.Main).BytesToDevice - before; !chains[1].Done(45) || copied > positions+picks+1000 {
 		t.Errorf("%d bytes were copied to the device", copied)
 	}
 	if err := errors.Join(w.Close(), program.Close()); err != nil {

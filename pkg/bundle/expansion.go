@@ -24,6 +24,8 @@ type Surrogate struct {
 	// Sum: (values f[P], rows i32[], shared…, columns…) → f[], the sum over the rows in columns of the height for which
 	// it was traced.
 	Sum *tensor.Func
+	// AnyRows is Sum for a device, in the form of reduce.Cut.Pattern. It is nil in the jobs of older versions.
+	AnyRows *tensor.Func
 	// Shared and Columns name the columns that Sum takes.
 	Shared, Columns []string
 	Rows            int // total number of rows
@@ -132,7 +134,10 @@ func (r *Reduced) rowsOf(c *reduce.Cut, height int) (*Surrogate, error) {
 	}
 	s := &Surrogate{Rows: c.Rows, Shared: names(c.Shared, c.SharedParam), Columns: names(c.Columns, c.ColumnParam)}
 	var err error
-	s.Sum, err = c.Sum(height)
+	if s.Sum, err = c.Sum(height); err != nil {
+		return nil, err
+	}
+	s.AnyRows, err = c.Pattern()
 	return s, err
 }
 

@@ -17,9 +17,9 @@ func (c *Cut) Sum(height int) (*tensor.Func, error) { return c.trace("rows", hei
 // its only lookups are those of the model.
 func (c *Cut) Each(height int) (*tensor.Func, error) { return c.trace("each_row", height, true) }
 
-func (c *Cut) trace(name string, height int, each bool) (*tensor.Func, error) {
-	k := c.cut
-	in := []tensor.Param{k.valuesParam(), {Name: "rows", DType: tensor.I32}}
+// sumParams returns the parameters of Sum.
+func (c *Cut) sumParams(height int) []tensor.Param {
+	in := []tensor.Param{c.cut.valuesParam(), {Name: "rows", DType: tensor.I32}}
 	for i, a := range c.Shared {
 		in = append(in, tensor.Param{Name: fmt.Sprint("shared:", i), DType: a.DType, Shape: a.Shape})
 	}
@@ -27,7 +27,12 @@ func (c *Cut) trace(name string, height int, each bool) (*tensor.Func, error) {
 		shape := append([]int{height}, a.Shape[1:]...)
 		in = append(in, tensor.Param{Name: fmt.Sprint("column:", i), DType: a.DType, Shape: shape, Finite: c.isFinite(i)})
 	}
-	f, err := tensor.Trace(name, k.f.Float, in, func(args []tensor.Value) []tensor.Value {
+	return in
+}
+
+func (c *Cut) trace(name string, height int, each bool) (*tensor.Func, error) {
+	k := c.cut
+	f, err := tensor.Trace(name, k.f.Float, c.sumParams(height), func(args []tensor.Value) []tensor.Value {
 		return []tensor.Value{k.sum(args, height, each)}
 	})
 	if err != nil {
@@ -47,27 +52,34 @@ type rowEmission struct {
 	counts tensor.Value // bool[height], the mask of rows that count; invalid if all do
 }
 
-func (c *cut) sum(args []tensor.Value, height int, each bool) tensor.Value {
-	e := &rowEmission{cut: c, height: height, each: each, env: tensor.Env{}, made: map[tensor.Value]tensor.Value{}}
-	position, given := c.unpack(args[0])
+// emission traces what all rows share, given the values, and the shared data followed by the columns.
+func (c *cut) emission(values tensor.Value, data []tensor.Value, height int) *rowEmission {
+	e := &rowEmission{cut: c, height: height, env: tensor.Env{}, made: map[tensor.Value]tensor.Value{}}
+	position, given := c.unpack(values)
 	whole := []tensor.Value{position}
 	for _, p := range c.f.In[1:] { // placeholders; the parts that are used are in given
-		whole = append(whole, tensor.In(args[0], tensor.Zeros(p.DType, p.Shape...)))
+		whole = append(whole, tensor.In(values, tensor.Zeros(p.DType, p.Shape...)))
 	}
 	for i, v := range c.shared {
-		if x := args[2+i]; v.Node().Op == tensor.OpParam {
+		if x := data[i]; v.Node().Op == tensor.OpParam {
 			whole[v.Node().Attr.Index] = x
 		} else {
 			given[v.Node()] = x
 		}
 	}
 	for i, v := range c.leaves {
-		e.made[v] = args[2+len(c.shared)+i]
+		e.made[v] = data[len(c.shared)+i]
 	}
 	for i, p := range c.f.Body.Params {
 		e.env[p] = whole[i]
 	}
 	c.f.ApplyWith(c.copying(e.env, given), whole...)
+	return e
+}
+
+func (c *cut) sum(args []tensor.Value, height int, each bool) tensor.Value {
+	e := c.emission(args[0], args[2:], height)
+	e.each = each
 	if each {
 		return e.part(c.f.Body.Results[0])
 	}

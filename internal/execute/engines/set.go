@@ -18,7 +18,6 @@ type Stage int
 const (
 	Modes   Stage = iota // the searches for modes, and a regression map, which continues from the audit's sessions
 	MapFit               // the fit of another transport map, and its pilot chains
-	AllRows              // the exact passes over many rows, which Modes, MapFit and Checks share
 	Checks               // the log densities of the check of the tails
 	LOO                  // the pointwise log likelihood, also for the check of the priors
 	Predict              // predictive draws

@@ -3,7 +3,6 @@ package density
 // This file evaluates the density of tall data by passes over their shards.
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -107,8 +106,26 @@ func (p *allRows) open() (err error) {
 	if s.Sum, err = PromoteFunc(s.Sum, len(s.Shared)+len(s.Columns)); err != nil {
 		return err
 	}
-	p.rows, err = pass.NewPass(cmp.Or(p.engine, engines.Host()), s, r.Columns, p.table, p.threads)
+	if s.AnyRows, err = PromoteFunc(s.AnyRows, len(s.Shared)+len(s.Columns)); err != nil {
+		return err
+	}
+	p.rows, err = pass.NewPass(p.engineFor(s), s, r.Columns, p.table, p.threads)
 	return err
+}
+
+// minDeviceSeconds is the static bound on the time of a gradient on one core from which a device makes the passes. A fit takes
+// some hundred, which then repay the two seconds of compiling them. It is that of about half a million rows with two factors.
+const minDeviceSeconds = 0.05
+
+// engineFor returns the engine of the passes. Peers can repeat only the host's sums.
+func (p *allRows) engineFor(s *bundle.Surrogate) engine.Engine {
+	if _, hasPeers := p.table.(pass.Distributor); hasPeers || p.engine == nil || !engines.OnDevice(p.engine) {
+		return engines.Host()
+	}
+	if pass.Work(s, 1).Seconds < minDeviceSeconds {
+		return engines.Host()
+	}
+	return p.engine
 }
 
 func (p *allRows) close() error {

@@ -28,7 +28,7 @@ const (
 // Options say how passes are made, and what for.
 type Options struct {
 	Context context.Context
-	Engine  engine.Engine // of the passes over all rows; nil for the host's
+	Engine  engine.Engine // of the chains, which the passes over all rows use if that pays; may be nil
 	Threads int
 	ForMap  bool // a transport map may be fitted, which needs a more accurate coreset than a search
 	// ForExpansion says that an expansion starts from the mode. Its bits must not depend on whether the rows are streamed.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/compiler/workload"
 	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/pkg/bundle"
@@ -27,6 +28,17 @@ func NamedColumns(columns []dataset.Column, names []string) (out []dataset.Colum
 	return out, nil
 }
 
+// gradientOverValue is the work of a sum with its gradient, over that of the sum. An estimate.
+const gradientOverValue = 2
+
+// Work estimates a gradient of all rows, if each loop of unknown length makes some iterations.
+func Work(s *bundle.Surrogate, iterations float64) workload.Estimate {
+	e := workload.Of(s.Sum.Body, iterations)
+	height := s.Sum.In[len(s.Sum.In)-1].Shape[0]
+	times := gradientOverValue * float64(s.Rows) / float64(height)
+	return workload.Estimate{Seconds: times * e.Seconds, Kernels: gradientOverValue * e.Kernels, Bytes: times * e.Bytes, SharedBytes: times * e.SharedBytes}
+}
+
 // NewPass returns an evaluator of the sum over the rows that a bundle's log density leaves out. The rows come from
 // table, or from columns if that is nil. threads is the number of threads; 0 means one per core.
 func NewPass(eng engine.Engine, s *bundle.Surrogate, columns []dataset.Column, table shards.Table, threads int) (*Holder, error) {
@@ -34,7 +46,7 @@ func NewPass(eng engine.Engine, s *bundle.Surrogate, columns []dataset.Column, t
 	if err != nil {
 		return nil, err
 	}
-	program := &Program{Density: s.Sum, Shared: shared, Columns: s.Columns}
+	program := &Program{Density: s.Sum, AnyRows: s.AnyRows, Shared: shared, Columns: s.Columns}
 	if s.Whole != nil {
 		program.Often = Gradient
 	}

@@ -5,7 +5,6 @@ package pass
 import (
 	"errors"
 	"sync"
-	"sync/atomic"
 
 	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -51,16 +50,12 @@ func (c *compiler) trace(order Order, short bool) (*tensor.Func, error) {
 	if f, err = traceOrder(f, order); err != nil {
 		return nil, err
 	}
-	if !c.isOnDevice() { // there each result is a transfer
-		if f, err = inPieces(f); err != nil {
-			return nil, err
-		}
+	if f, err = inPieces(f); err != nil {
+		return nil, err
 	}
 	c.traced[key] = f
 	return f, nil
 }
-
-func (c *compiler) isOnDevice() bool { return engine.DevicesOf(c.engine).Count > 0 }
 
 // mostLanes returns the size of an order's largest group of positions.
 func (c *compiler) mostLanes(order Order) (int, error) {
@@ -89,8 +84,8 @@ func (c *compiler) executable(v variant) (*executable, error) {
 	}
 	out := &executable{program: c.program, firstTotal: len(f.In), sumFloat: v.order.sumFloat()}
 	options := engine.Options{Seldom: c.program.Often == Value && v.order != Value}
-	// On a device each shard has a session of its own. A short shard is the table's last, and has another executable.
-	out.accumulates = c.longLeaves && v.order != Value && !v.short && !c.isOnDevice() && f.Float == out.sumFloat
+	// A short shard is the table's last, and has another executable.
+	out.accumulates = c.longLeaves && v.order != Value && !v.short && f.Float == out.sumFloat
 	if out.accumulates {
 		if f, err = accumulating(f); err != nil {
 			return nil, err
@@ -134,8 +129,6 @@ type executable struct {
 	accumulates bool // each run adds to the results, which are also the parameters from firstTotal on
 	firstTotal  int
 	sumFloat    tensor.DType
-
-	runs atomic.Int64 // counted on devices only
 }
 
 // inputBytes returns the size of a session's parameters.

@@ -18,21 +18,14 @@ var laneCounts = []int{1, 4, 8}
 // laneRoom is the most bytes of an array of all lanes. A resource bound: a session holds several such arrays.
 const laneRoom = 8 << 20
 
-// arraysOnDevice is how many arrays of all lanes should fit in a device's memory beside the shards. A resource bound.
-const arraysOnDevice = 16
-
 // mostLanes returns the size of the largest group in which to run the program of one position.
 func mostLanes(eng engine.Engine, f *tensor.Func) int {
-	room := int64(laneRoom)
-	if d := engine.DevicesOf(eng); d.Memory > 0 {
-		room = d.Memory / DeviceShare / arraysOnDevice
-	}
 	each, ok := bytesPerLane(f.Body, map[*tensor.Node]bool{f.Body.Params[paramValues].Node(): true})
 	each = max(each, int64(engine.SizeOf(f.In[paramValues])))
 	most, vectorBytes := 1, engines.Of(eng).VectorBytes
 	for _, lanes := range laneCounts {
 		isTooWide := vectorBytes > 0 && lanes*f.Float.Size() > vectorBytes
-		if ok && !isTooWide && int64(lanes)*each <= room {
+		if ok && !isTooWide && int64(lanes)*each <= laneRoom {
 			most = lanes
 		}
 	}
@@ -69,14 +62,17 @@ func bytesPerLane(r *tensor.Region, varies map[*tensor.Node]bool) (most int64, o
 	return most, true
 }
 
-// groupsOf divides positions into groups of at most the given number of lanes, and encodes them. Spare lanes repeat a
-// position, since zeros could be outside the domain of a function.
-func groupsOf(positions [][]float64, most int, float tensor.DType) (groups [][]byte) {
-	for some := range slices.Chunk(positions, most) {
-		if len(some) == 2 && float == tensor.F64 { // four lanes take up to three times as long as one
-			return append(groups, groupsOf(some, 1, float)...)
+// laneRange has the smallest and the largest size of a pass's groups.
+type laneRange struct{ least, most int }
+
+// groupsOf divides positions into groups, and encodes them. Spare lanes repeat a position, since zeros could be outside the
+// domain of a function.
+func groupsOf(positions [][]float64, sizes laneRange, float tensor.DType) (groups [][]byte) {
+	for some := range slices.Chunk(positions, sizes.most) {
+		if len(some) == 2 && sizes.least == 1 && float == tensor.F64 { // four lanes take up to three times as long as one
+			return append(groups, groupsOf(some, laneRange{least: 1, most: 1}, float)...)
 		}
-		lanes := laneCounts[slices.IndexFunc(laneCounts, func(n int) bool { return n >= len(some) })]
+		lanes := laneCounts[slices.IndexFunc(laneCounts, func(n int) bool { return n >= max(sizes.least, len(some)) })]
 		full := slices.Concat(some, slices.Repeat(some[:1], lanes-len(some)))
 		group := make([]byte, lanes*len(some[0])*float.Size())
 		if float == tensor.F32 {

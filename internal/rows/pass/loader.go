@@ -66,15 +66,28 @@ func newLoader(p *Program, table shards.Table, derive *tensor.Func) (_ *loader, 
 	return l, err
 }
 
-// load returns a shard, which the caller must release.
-func (l *loader) load(ctx context.Context, shard int) (*loadedShard, error) {
+// read is load without padding and derived columns.
+func (l *loader) read(ctx context.Context, shard int) (*loadedShard, error) {
 	x, err := l.table.Read(ctx, shard)
 	if err != nil {
 		return nil, err
 	}
 	out := &loadedShard{index: shard, rows: x.Rows, release: x.Release}
-	for i, at := range l.columns {
-		out.columns = append(out.columns, padded(x.Columns[at].Bytes, engine.SizeOf(l.params[i])))
+	for _, at := range l.columns {
+		out.columns = append(out.columns, x.Columns[at].Bytes)
+	}
+	return out, nil
+}
+
+// load returns a shard, which the caller must release.
+func (l *loader) load(ctx context.Context, shard int) (*loadedShard, error) {
+	out, err := l.read(ctx, shard)
+	if err != nil {
+		return nil, err
+	}
+	release := out.release
+	for i, column := range out.columns {
+		out.columns[i] = padded(column, engine.SizeOf(l.params[i]))
 	}
 	if l.deriver == nil {
 		return out, nil
@@ -85,7 +98,7 @@ func (l *loader) load(ctx context.Context, shard int) (*loadedShard, error) {
 	}
 	derived, err := l.deriver.derive(out.columns)
 	if err != nil {
-		x.Release()
+		release()
 		return nil, err
 	}
 	out.columns = slices.Concat(*derived, out.columns)
@@ -93,7 +106,7 @@ func (l *loader) load(ctx context.Context, shard int) (*loadedShard, error) {
 	if l.free.Add(-size) < 0 || !l.derived[shard].CompareAndSwap(nil, derived) { // passes are cyclic, so the first to be read stay
 		l.free.Add(size)
 		out.release = func() {
-			x.Release()
+			release()
 			l.deriver.recycle(derived)
 		}
 	}

@@ -25,6 +25,7 @@ type Holder struct {
 	compiler *compiler
 	loader   *loader
 	sessions *sessions
+	blocks   *blocks // nil unless devices sum the table. The fields above then serve single shards, on the host
 
 	distributor Distributor               // nil if this machine sums all shards
 	portable    func() (*Function, error) // the program, for peers
@@ -36,12 +37,12 @@ type Holder struct {
 }
 
 // Local returns a pass of p over the table columns that p names. It uses the given number of threads; 0 means one per
-// core or device.
+// core.
 func Local(eng engine.Engine, p *Program, table shards.Table, threads int) (*Holder, error) {
 	if threads < 1 {
-		threads = max(runtime.GOMAXPROCS(0), engine.DevicesOf(eng).Count)
+		threads = runtime.GOMAXPROCS(0)
 	}
-	l := &Holder{program: p, table: table, threads: threads, count: shards.Count(table), sessions: newSessions(eng, threads)}
+	l := &Holder{program: p, table: table, threads: threads, count: shards.Count(table), sessions: &sessions{threads: threads}}
 	if d, ok := table.(Distributor); ok {
 		if !engines.Of(eng).Host {
 			return nil, fmt.Errorf("peers can't repeat the sums of the engine %s", eng.Name())
@@ -58,10 +59,18 @@ func Local(eng engine.Engine, p *Program, table shards.Table, threads int) (*Hol
 	if err != nil {
 		return nil, err
 	}
-	l.compiler = newCompiler(eng, p, rest, l.leafLevel > 0)
 	if l.loader, err = newLoader(p, l.table, derive); err != nil {
 		return nil, err
 	}
+	if engines.OnDevice(eng) {
+		if p.AnyRows != nil && l.count > 0 {
+			if l.blocks, err = newBlocks(eng, p, l.loader, threads); err != nil {
+				return nil, errors.Join(err, l.loader.deriver.close())
+			}
+		}
+		eng = engines.Host()
+	}
+	l.compiler = newCompiler(eng, p, rest, l.leafLevel > 0)
 	return l, nil
 }
 
@@ -75,6 +84,14 @@ func (l *Holder) Distribute(with func(t shards.Table, threads int) Distributor) 
 // Count returns the number of shards.
 func (l *Holder) Count() int { return l.count }
 
+// LeafShards is the function of that name for this holder, whose leaves are longer on a device.
+func (l *Holder) LeafShards() int {
+	if l.blocks == nil {
+		return LeafShards(l.count)
+	}
+	return max(LeafShards(l.count), 1<<l.blocks.level)
+}
+
 // Prepare reads the listed shards ahead of the first pass.
 func (l *Holder) Prepare(ctx context.Context, list []int) error {
 	if err := checkList(list, l.count); err != nil {
@@ -83,16 +100,17 @@ func (l *Holder) Prepare(ctx context.Context, list []int) error {
 	l.passMu.Lock()
 	defer l.passMu.Unlock()
 	return concurrent.For(l.threads, len(list), func(_, i int) error {
-		x, err := l.loader.load(ctx, list[i])
+		load := l.loader.load
+		if l.blocks != nil { // a device derives its own columns
+			load = l.loader.read
+		}
+		x, err := load(ctx, list[i])
 		if err == nil {
 			x.release()
 		}
 		return err
 	})
 }
-
-// Held returns how many shards stay on devices.
-func (l *Holder) Held() int { return l.sessions.held() }
 
 // Keep evicts all shards that are not listed.
 func (l *Holder) Keep(list []int) error {
@@ -103,10 +121,10 @@ func (l *Holder) Keep(list []int) error {
 		marked[i] = true
 	}
 	l.loader.keep(marked)
-	return l.sessions.keep(marked)
+	return errors.Join(l.sessions.close(), l.blocks.keep(marked))
 }
 
 // Close implements Pass.
 func (l *Holder) Close() error {
-	return errors.Join(l.Keep(nil), l.compiler.close(), l.loader.deriver.close())
+	return errors.Join(l.Keep(nil), l.compiler.close(), l.blocks.close(), l.loader.deriver.close())
 }

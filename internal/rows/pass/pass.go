@@ -13,6 +13,8 @@ type Program struct {
 	// Density is (values f[P], rows i32[], shared…, columns…) → f[], the log likelihood of the first rows rows of a
 	// shard. All columns have the height of the largest shard; the padding is ignored, whatever it holds.
 	Density *tensor.Func
+	// AnyRows is Density for a device, in the form of reduce.Cut.Pattern. Without it the host sums the rows.
+	AnyRows *tensor.Func
 	// Shared holds the data that are the same for all rows.
 	Shared []dataset.Column
 	// Columns names the table columns that are the last parameters of Density.
@@ -31,6 +33,7 @@ func (p *Program) Height() int { return p.Density.In[len(p.Density.In)-1].Shape[
 func (p *Program) plain() *Program {
 	out := *p
 	out.Shared = nil
+	out.AnyRows = nil // peers sum on their hosts
 	for _, c := range p.Shared {
 		out.Shared = append(out.Shared, dataset.Column{Name: c.Name, DType: c.DType, Shape: c.Shape, Bytes: c.Bytes})
 	}

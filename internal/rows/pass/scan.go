@@ -26,6 +26,16 @@ type scan struct {
 
 // sumShards computes the sums of a query's shards on this machine.
 func (l *Holder) sumShards(ctx context.Context, q *Query, into collector, progress *meter) error {
+	if err := checkList(q.List, l.count); err != nil {
+		return err
+	}
+	if l.blocks != nil && !q.Each {
+		if list, whole := l.leavesOf(q.List, l.blocks.level); whole { // a peer with another engine has other leaves
+			l.passMu.Lock()
+			defer l.passMu.Unlock()
+			return l.blocks.sum(ctx, q, list, into, progress)
+		}
+	}
 	own, err := l.newScan(ctx, q, into, progress)
 	if err != nil {
 		return err
@@ -54,22 +64,12 @@ func (l *Holder) sumShards(ctx context.Context, q *Query, into collector, progre
 
 // newScan checks that a query is for whole leaves, and compiles what it needs while other passes go on.
 func (l *Holder) newScan(ctx context.Context, q *Query, into collector, progress *meter) (*scan, error) {
-	if err := checkList(q.List, l.count); err != nil {
-		return nil, err
-	}
 	x := &scan{Query: q, ctx: ctx, into: into, progress: progress}
 	if !q.Each {
 		x.level = l.leafLevel
 	}
-	covered := 0
-	for _, shard := range q.List {
-		if leaf := shard >> x.level; len(x.leaves) == 0 || leaf != x.leaves[len(x.leaves)-1] {
-			x.leaves = append(x.leaves, leaf)
-			r := l.shardsOf(Node{Level: x.level, Index: leaf})
-			covered += r.Until - r.From
-		}
-	}
-	if covered != len(q.List) {
+	var whole bool
+	if x.leaves, whole = l.leavesOf(q.List, x.level); !whole {
 		return nil, fmt.Errorf("internal error: a pass was asked for part of a leaf of %d shards; please report it", 1<<x.level)
 	}
 	x.summed = make([]bool, len(x.leaves))
@@ -82,6 +82,19 @@ func (l *Holder) newScan(ctx context.Context, q *Query, into collector, progress
 		}
 	}
 	return x, nil
+}
+
+// leavesOf returns the nodes of a level that have some of the listed shards, and whether the list has all of theirs.
+func (l *Holder) leavesOf(list []int, level int) (leaves []int, whole bool) {
+	covered := 0
+	for _, shard := range list {
+		if leaf := shard >> level; len(leaves) == 0 || leaf != leaves[len(leaves)-1] {
+			leaves = append(leaves, leaf)
+			r := l.shardsOf(Node{Level: level, Index: leaf})
+			covered += r.Until - r.From
+		}
+	}
+	return leaves, covered == len(list)
 }
 
 func (l *Holder) shardsOf(n Node) Range {
@@ -154,14 +167,8 @@ type shardRun struct {
 
 // sumRun finds a session for a run, and sums it.
 func (l *Holder) sumRun(ctx context.Context, f *executable, run shardRun, rows *leafShards) error {
-	s, err := l.sessions.own(f, run.From)
+	s, err := l.sessions.take(f)
 	if err != nil {
-		return err
-	}
-	if s != nil {
-		return run.sum(ctx, s, rows)
-	}
-	if s, err = l.sessions.take(f); err != nil {
 		return err
 	}
 	if err := run.sum(ctx, s, rows); err != nil {

@@ -84,12 +84,12 @@ func (o Order) split(p *Program, sums []byte, groups [][]byte, count int) (out [
 
 // Sums implements Pass.
 func (l *Holder) Sums(ctx context.Context, order Order, positions [][]float64) (out []Sum, err error) {
-	lanes, err := l.lanesFor(order, positions)
+	lanes, err := l.lanesFor(order, positions, l.blocks != nil)
 	if err != nil {
 		return nil, err
 	}
-	groupBytes := lanes * order.size(l.program) * order.sumFloat().Size()
-	for some := range slices.Chunk(positions, lanes*max(1, maxSumBytes/groupBytes)) {
+	groupBytes := lanes.most * order.size(l.program) * order.sumFloat().Size()
+	for some := range slices.Chunk(positions, lanes.most*max(1, maxSumBytes/groupBytes)) {
 		q := Query{Order: order, List: Range{Until: l.count}.List()}
 		q.Positions = groupsOf(some, lanes, order.float(l.program))
 		tree := newSumTree(l.count, order.sumBytes(l.program, q.Positions...), order.sumFloat())
@@ -104,9 +104,9 @@ func (l *Holder) Sums(ctx context.Context, order Order, positions [][]float64) (
 	return out, nil
 }
 
-// Some returns the contribution of each listed shard at each position.
+// Some returns the contribution of each listed shard at each position. It uses no device.
 func (l *Holder) Some(ctx context.Context, order Order, positions [][]float64, list []int) ([][]Sum, error) {
-	lanes, err := l.lanesFor(order, positions)
+	lanes, err := l.lanesFor(order, positions, false)
 	if err != nil {
 		return nil, err
 	}
@@ -123,14 +123,19 @@ func (l *Holder) Some(ctx context.Context, order Order, positions [][]float64, l
 	return out, nil
 }
 
-// lanesFor checks the positions of a pass, and returns the size of its largest group.
-func (l *Holder) lanesFor(order Order, positions [][]float64) (int, error) {
+// lanesFor checks the positions of a pass, and returns the sizes of its groups.
+func (l *Holder) lanesFor(order Order, positions [][]float64, onDevice bool) (laneRange, error) {
 	for _, at := range positions {
 		if len(at) != l.program.Width() {
-			return 0, fmt.Errorf("a position of %d numbers for a program of %d", len(at), l.program.Width())
+			return laneRange{}, fmt.Errorf("a position of %d numbers for a program of %d", len(at), l.program.Width())
 		}
 	}
-	return l.compiler.mostLanes(order)
+	if onDevice {
+		_, err := l.blocks.programs.trace(order, l.blocks.rowsOf(0)) // so that ErrNoForce comes from here, and not from a peer
+		return laneRange{least: deviceLanes, most: deviceLanes}, err
+	}
+	most, err := l.compiler.mostLanes(order)
+	return laneRange{least: 1, most: most}, err
 }
 
 // collector receives partial sums concurrently. It is a *sumTree or *shardSums.

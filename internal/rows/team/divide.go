@@ -20,11 +20,15 @@ const unitsPerShare = 16
 // Divide divides count shards in proportion to weights. Each share is one range of whole leaves, so that machines decode different
 // row groups however large those are. It begins at a multiple of a power of two, so that it is a few subtrees of a sum.
 func Divide(count int, weights []int) []pass.Range {
+	return divide(count, pass.LeafShards(count), weights)
+}
+
+// divide is Divide for leaves of a given length.
+func divide(count, length int, weights []int) []pass.Range {
 	total := 0
 	for _, w := range weights {
 		total += w
 	}
-	length := pass.LeafShards(count)
 	leaves := (count + length - 1) / length
 	smallest := leaves * slices.Min(weights) / total
 	unit := 1 << (bits.Len(uint(max(1, smallest/unitsPerShare))) - 1) // in leaves

@@ -106,6 +106,9 @@ func (t *Team) Ranges(members []Member) []pass.Range {
 	if len(members) == 1 {
 		weights[0] = 1
 	}
+	if own := t.server.common; own != nil {
+		return divide(t.Count(), own.LeafShards(), weights)
+	}
 	return Divide(t.Count(), weights)
 }
 

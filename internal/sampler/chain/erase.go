@@ -31,11 +31,6 @@ type erasedPopulation struct {
 	kernels.PopulationKernel
 }
 
-// withExternalRows returns the form of a kernel that requests the sum over external rows from the host.
-func withExternalRows(k erasedKernel) erasedKernel {
-	return erase(kernels.External[kernels.Located]{Kernel: k})
-}
-
 // boxed implements erasedKernel. Optional methods that the kernel lacks have no effect.
 type boxed[S kernels.Located] struct {
 	kernel kernels.Kernel[kernels.Params, S, kernels.Info]

@@ -68,7 +68,7 @@ func traceMethod[S svi.MethodState](t *tracer, c svi.Config, m svi.Method[S], al
 		return traceWith(t, erase(svi.Fetching[S]{Fit: k}), fitWarmup())
 	}
 	if t.externalRows() {
-		return traceWith(t, withExternalRows(erase(k)), fitWarmup())
+		return traceExternal(t, erase(k), fitWarmup())
 	}
 	return traceWith(t, erase(k), fitWarmup())
 }

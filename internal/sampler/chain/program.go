@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/internal/execute/compiled"
@@ -44,6 +45,7 @@ type Program struct {
 	tuner          *tuner
 	first          [][]byte             // initial inputs of adaptation
 	pass           pass.Pass            // nil if the kernel requests no sums
+	resident       *pass.Resident       // nil unless the run program reads the pass's table on its device
 	staged         *stagedDensity       // nil unless the host evaluates the whole density
 	replicas       taskpool.ParallelMap // nil without concurrent replicas
 	runner         *taskpool.Runner     // the same, if this program owns it
@@ -103,6 +105,14 @@ func Compile(eng engine.Engine, b *bundle.Bundle, columns []dataset.Column, cfg 
 			return nil, err
 		}
 		keep = append(keep, jacobian)
+	}
+	if holder, ok := p.pass.(*pass.Holder); ok && t.externalRows() {
+		p.resident = holder.Resident()
+	}
+	if p.resident != nil {
+		if t.resident, err = t.residentRows(p.resident); err != nil {
+			return nil, err
+		}
 	}
 	if cfg.stagesDensity(b) {
 		if err := t.stage(); err != nil {
@@ -182,7 +192,9 @@ func (p *Program) compile(t *tracer, keep []int, starts []Start) error {
 		})
 		return c
 	}
-	p.run = job(p.compileFunc, k.run, func(i int) bool { return i >= controlChain }, engine.Options{Donate: p.layout.donations()})
+	table := p.tableParams()
+	perLane := func(i int) bool { return i >= controlChain && !slices.Contains(table, i) }
+	p.run = job(p.compileFunc, k.run, perLane, engine.Options{Donate: p.layout.donations(), Fixed: table})
 	if k.tune != nil {
 		p.tuner = newTuner(p, k.tune, job(p.compileFunc, k.tune, func(i int) bool { return i != tuneSeed && i != tuneEvent }, engine.Options{Seldom: true}))
 	}

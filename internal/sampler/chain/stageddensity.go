@@ -73,13 +73,17 @@ func (p *Program) compileStages() (*stagedDensity, error) {
 	}
 	d := &stagedDensity{results: before.Out, position: before.In[stagePosition], lanes: p.lanes(), pass: p.pass}
 	all := func(int) bool { return true }
+	compile := p.compileFunc
+	if p.resident != nil { // only the chains' starts are evaluated here
+		compile = p.compileOnHost
+	}
 	err = concurrently([]func() error{
 		func() (err error) {
-			d.after, err = p.compileFunc(after, all, engine.Options{})
+			d.after, err = compile(after, all, engine.Options{})
 			return err
 		},
 		func() (err error) {
-			d.before, err = p.compileFunc(before, all, engine.Options{})
+			d.before, err = compile(before, all, engine.Options{})
 			return err
 		},
 	})

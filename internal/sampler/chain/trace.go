@@ -41,6 +41,8 @@ type tracer struct {
 	rolled   bool // see kernels.Spec
 	staged   bool // see stage
 
+	resident *residentRows // nil unless the run program sums the rows on its device
+
 	accelerator bool // see bundle.Env
 }
 
@@ -84,7 +86,7 @@ func traceKernel[A any](t *tracer, k erasedKernel, w warmupOf[A]) (*traced, erro
 		return traceWith(t, erase(g), w)
 	}
 	if t.externalRows() {
-		return traceWith(t, withExternalRows(k), w)
+		return traceExternal(t, k, w)
 	}
 	return traceWith(t, k, w)
 }
@@ -114,12 +116,30 @@ func (t *tracer) env(v []tensor.Value) bundle.Env {
 
 // traceWith traces the programs of a kernel under a warmup.
 func traceWith[A any](t *tracer, k erasedKernel, w warmupOf[A]) (*traced, error) {
+	return traceAdjusted(t, k, w, nil)
+}
+
+// traceExternal is traceWith for a density with external rows. The kernel requests their sum from the host, unless the run
+// program has them on its device.
+func traceExternal[A any](t *tracer, k erasedKernel, w warmupOf[A]) (*traced, error) {
+	external := kernels.External[kernels.Located]{Kernel: k}
+	if t.resident == nil {
+		return traceWith(t, erase(external), w)
+	}
+	return traceAdjusted(t, erase(external), w, func(spec *runSpec[A]) { readResident(t, external, spec) })
+}
+
+// runSpec describes the programs of a kernel under a warmup.
+type runSpec[A any] = kernels.Spec[kernels.Params, kernels.Located, A]
+
+// traceAdjusted is traceWith. Unless it is nil, adjust changes the description of the run program, but not its chain.
+func traceAdjusted[A any](t *tracer, k erasedKernel, w warmupOf[A], adjust func(*runSpec[A])) (*traced, error) {
 	target := bundle.Target{LogDensity: t.bundle.LogDensity, Surrogate: t.bundle.Surrogate, Apart: t.cfg.Rows != nil}
 	a, err := w.trace(t, target)
 	if err != nil {
 		return nil, err
 	}
-	spec := kernels.Spec[kernels.Params, kernels.Located, A]{
+	spec := runSpec[A]{
 		Name: string(t.cfg.Kernel), Kernel: k, Target: target, Adapt: a, Early: a.early, Float: target.Float(),
 		Data: slices.Concat(t.sums(), t.columns), Env: t.env, Capacity: t.capacity, Abreast: t.cfg.Batch > 0, Rolled: t.rolled,
 	}
@@ -134,6 +154,15 @@ func traceWith[A any](t *tracer, k erasedKernel, w warmupOf[A]) (*traced, error)
 	out := &traced{
 		init: p.Init, run: p.Run, refresh: func() (*tensor.Func, error) { return spec.Refresh(p) },
 		layout: layoutOf(p, known), first: a.first, windows: a.windows,
+	}
+	if adjust != nil {
+		adjusted := spec
+		adjust(&adjusted)
+		q, err := adjusted.Build()
+		if err != nil {
+			return nil, err
+		}
+		out.run = q.Run
 	}
 	if t.staged {
 		out.layout.stageRequests(slices.Index(tensor.Flatten(p.Chain), stepsLeft(p.Chain.State)))

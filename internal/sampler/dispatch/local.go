@@ -124,16 +124,15 @@ func blockDraws(draws, most int) int {
 
 // drawSeconds returns a rough upper bound on the time of a transition of a pack.
 func drawSeconds(p *prepared.Sampler, width int, onDevice bool) float64 {
-	step := float64(p.GradientSeconds() * float64(width))
+	if !onDevice {
+		return plan.TypicalSteps * float64(p.GradientSeconds()*float64(width))
+	}
 	costs := engines.DeviceCosts
-	switch {
-	case !onDevice:
-	case p.Config.UsesPasses(): // the host drives a pass, with a call for each shard
-		step += float64(costs.Call * float64(p.Facts.Rows/pass.ShardRows))
-	default:
-		costs.Byte *= slowCard
-		costs.Operation *= slowCard
-		step = plan.StepSeconds(costs, p.Facts.Loops.Estimate(p.Run.LogDensity), width)
+	costs.Byte *= slowCard
+	costs.Operation *= slowCard
+	step := plan.StepSeconds(costs, p.Facts.Loops.Estimate(p.Run.LogDensity), width)
+	if s := p.Run.Surrogate; p.Config.UsesPasses() && s != nil && s.Sum != nil {
+		step += costs.Seconds(pass.Work(s, p.Facts.Loops.Iterations), width)
 	}
 	return plan.TypicalSteps * step
 }

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
@@ -44,7 +43,7 @@ func (e *Explorer) forceError(m *transportmap.Map) (_ float64, err error) {
 		return 0, err
 	}
 	starts := slices.Collect(slices.Chunk(columns[0].Array().Float64s(), columns[0].Shape[1]))
-	rows, err := pass.NewPass(e.Engines.For(engines.AllRows), run.Surrogate, run.Columns, table, e.hostThreads())
+	rows, err := pass.NewPass(e.Engines.Main, run.Surrogate, run.Columns, table, e.hostThreads())
 	if err != nil {
 		return 0, err
 	}

@@ -37,7 +37,10 @@ type rows struct {
 
 // surrogatePrograms lists the programs of a surrogate.
 func surrogatePrograms(s *bundle.Surrogate) []namedProgram {
-	return []namedProgram{{"values", &s.Values, false}, {"rows", &s.Sum, false}, {"expansion", &s.Expansion, true}, {"estimate", &s.Estimate, true}, {"before", &s.Before, true}, {"whole", &s.Whole, true}}
+	return []namedProgram{
+		{"values", &s.Values, false}, {"rows", &s.Sum, false}, {"any_rows", &s.AnyRows, true}, {"expansion", &s.Expansion, true},
+		{"estimate", &s.Estimate, true}, {"before", &s.Before, true}, {"whole", &s.Whole, true},
+	}
 }
 
 // namedProgram is a program of a bundle, with its name in a program object.

@@ -32,6 +32,8 @@ type Facts struct {
 	// XLA says that the chains will run on XLA, and Device that they will on a GPU or TPU of this machine. The number of
 	// cores is no fact: only AutoChains lets it change the draws. Nor is a plugin that is merely installed.
 	XLA, Device bool
+	// HoldsRows says that the engine keeps the rows of a pass in a memory of its own, as a virtual device does too.
+	HoldsRows bool
 	// XLATrial says that this is the second plan of a run whose engine is left to drey: the one that is timed on XLA.
 	XLATrial bool
 

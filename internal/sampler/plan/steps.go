@@ -38,7 +38,8 @@ func (p *Plan) movesInStep() bool { return p.UsesMap && p.Form == SharedRows }
 func (p *Plan) suitsLanes() bool {
 	f := &p.Facts
 	isTall := f.Rows >= max(manyRows, minRowsPerParameter*f.Dimension)
-	return isTall && !f.forXLA() && !f.CustomGradient && !f.Loops.Adaptive
+	hasLanes := !f.forXLA() || f.HoldsRows || p.onDevice()
+	return isTall && hasLanes && !f.CustomGradient && !f.Loops.Adaptive
 }
 
 // lanesPay reports whether that holds for the chains of this plan.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/format/shards"
+	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/initial"
 	"github.com/drey-sampler/drey/internal/sampler/modeldata"
@@ -54,6 +55,7 @@ func (b *builder) deriveFacts() (err error) {
 	f.CustomGradient, f.Unsearchable, f.Fit = b.Bundle.Density == nil, b.unsearchable(), b.Config.Fit
 	f.XLA = engines.Of(b.Engines.Main).Vectorises() || c.Lanes
 	f.Device = engines.Of(b.Engines.Main).Device
+	f.HoldsRows = engines.OnDevice(b.Engines.Main)
 	f.Mixed = m.Precision() == model.Mixed
 	if c.AutoChains {
 		f.Starts = initial.Listed(c.Init)
@@ -151,9 +153,7 @@ func (p *Sampler) findReference() (err error) {
 func (p *Sampler) GradientSeconds() float64 {
 	seconds := p.Facts.Loops.Estimate(p.Run.LogDensity).Seconds
 	if s := p.Run.Surrogate; s != nil && s.Whole != nil && s.Sum != nil {
-		height := s.Sum.In[len(s.Sum.In)-1].Shape[0]
-		rows := p.Facts.Loops.Estimate(s.Sum).Seconds
-		seconds += 2 * rows * float64(s.Rows) / float64(height) / float64(p.Config.Threads())
+		seconds += pass.Work(s, p.Facts.Loops.Iterations).Seconds / float64(p.Config.Threads())
 	}
 	return seconds
 }

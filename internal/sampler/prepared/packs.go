@@ -21,6 +21,10 @@ const (
 // longest trajectory.
 const maxChainsPerPass = 8
 
+// maxChainsPerDevicePass is the same for shared rows on a device, which so many chains fill. It doesn't depend on the number
+// of devices, since the width of a pack changes the last bits.
+const maxChainsPerDevicePass = 32
+
 // batchWidth returns the number of chains per pack and the reason, balancing the packs of a run. On wasm, a pack has
 // several chains only if they can share reads of the data and every worker still gets some.
 func batchWidth(c plan.Config, engineName string, devices int, columns []model.Column) (chains int, why string) {
@@ -28,12 +32,14 @@ func batchWidth(c plan.Config, engineName string, devices int, columns []model.C
 		return min(c.Batch, c.Chains), ""
 	}
 	balanced := func(most int) int {
-		if c.UsesPasses() { // a pass already uses all devices
+		if c.UsesPasses() { // a pass over a large table already uses all devices
 			return BalancedWidth(c.Chains, most, 1)
 		}
 		return BalancedWidth(c.Chains, most, max(1, devices))
 	}
 	switch traits := engines.Named(engineName); {
+	case c.ShareRows == plan.Yes && (traits.Device || devices > 0):
+		return balanced(maxChainsPerDevicePass), "the chains of a pack share each pass over the rows"
 	case c.UsesPasses():
 		return balanced(maxChainsPerPass), "the chains of a pack share each pass over the rows"
 	case traits.VectorisesOnCPU():

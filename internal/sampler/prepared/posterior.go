@@ -110,7 +110,7 @@ func (p *Sampler) posteriorOptions() density.Options {
 	c := &p.given
 	return density.Options{
 		Context:      c.Context,
-		Engine:       p.Engines.For(engines.AllRows),
+		Engine:       p.Engines.Main,
 		Threads:      cmp.Or(p.threads, c.Threads()),
 		ForMap:       c.Kernel == plan.KernelAuto || c.Traits().FitsMap,
 		ForExpansion: c.Traits().Likelihood != settings.FullLikelihood,

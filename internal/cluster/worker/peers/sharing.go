@@ -38,6 +38,9 @@ type Rows struct {
 	Loaded   func()                                      // is called when shards have reached the disk
 }
 
+// areResident reports whether this worker's device holds all rows of a run, whose chains then need no peer.
+func (r *Rows) areResident() bool { return r.Sums != nil && r.Sums.Resident() != nil }
+
 // Sharing is a worker's part in the passes over a run's rows, whether it makes them or serves a peer. The run may be a job.
 type Sharing struct {
 	Rows
@@ -88,7 +91,7 @@ func (w *Worker) Share(g *transport.Grant, rows Rows) *Sharing {
 		grant:   g,
 		leased:  make(chan struct{}, 1),
 		loader:  loader{loaded: map[int]bool{}},
-		slow:    rows.Sums == nil || rows.IsStreamed,
+		slow:    rows.Sums == nil || (rows.IsStreamed && !rows.areResident()),
 		skipped: map[transport.PartyID]time.Time{},
 		trials:  map[transport.PartyID]time.Time{},
 	}
@@ -170,7 +173,7 @@ func (s *Sharing) poll(ctx context.Context) error {
 			reported, last = made, time.Now()
 			list, err := s.w.askSharers(ctx, m)
 			if err == nil && leased {
-				s.slow = s.slow || took >= s.breakEven()
+				s.slow = s.slow || (took >= s.breakEven() && !s.areResident())
 				s.scheduleTrials(ctx, list)
 				if err := s.repartition(ctx, list); err != nil {
 					return err

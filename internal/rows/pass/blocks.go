@@ -1,0 +1,207 @@
+package pass
+
+// This file is the pass on GPUs and TPUs. Each device keeps some blocks of the table, and returns only their sums, which are
+// added along the same tree as those of shards. Blocks for which there is no room are copied again in each pass.
+
+import (
+	"context"
+	"errors"
+	"sync"
+
+	"github.com/drey-sampler/drey/internal/engine"
+	"github.com/drey-sampler/drey/internal/format/shards"
+	"github.com/drey-sampler/drey/internal/system/concurrent"
+)
+
+// blocks is a table on the devices of an engine. Passes must take turns; otherwise it is safe for concurrent use.
+type blocks struct {
+	blockLayout
+	devices  int
+	threads  int // that read shards
+	loader   *loader
+	programs *blockPrograms
+
+	mu    sync.Mutex // guards the fields below, and those of each loan
+	room  int        // the blocks that may stay on each device; at first blockLayout.resident
+	stays map[place]*loan
+}
+
+// loan counts the users of a block, which is freed once it has none and doesn't stay.
+type loan struct {
+	place
+	once  sync.Once // sets the next two fields
+	block *block
+	err   error
+	users int
+}
+
+func newBlocks(eng engine.Engine, p *Program, l *loader, threads int) (*blocks, error) {
+	var derived int64
+	if l.deriver != nil {
+		derived = l.deriver.bytes() / int64(p.Height())
+	}
+	row, err := rowBytesOf(p, derived)
+	if err != nil {
+		return nil, err
+	}
+	devices := engine.DevicesOf(eng)
+	layout := layoutFor(shards.Rows(l.table), row, devices.Memory)
+	return &blocks{
+		blockLayout: layout, devices: max(1, devices.Count), threads: threads, loader: l,
+		programs: newBlockPrograms(eng, p), room: layout.resident, stays: map[place]*loan{},
+	}, nil
+}
+
+// height returns the rows of a full block.
+func (b *blocks) height() int { return shards.Size << b.level }
+
+func (b *blocks) rowsOf(index int) int {
+	return min(b.height(), shards.Rows(b.loader.table)-index*b.height())
+}
+
+// borrow returns a block on a device, which the caller must give back. Passes are cyclic, so the first to be read stay.
+func (b *blocks) borrow(ctx context.Context, at place) (*loan, error) {
+	b.mu.Lock()
+	x := b.stays[at]
+	if x == nil {
+		x = &loan{place: at}
+		if b.countOn(at.device) < b.room {
+			b.stays[at] = x
+		}
+	}
+	x.users++
+	b.mu.Unlock()
+
+	x.once.Do(func() { x.block, x.err = b.upload(ctx, at) })
+	if x.err != nil {
+		return nil, errors.Join(x.err, b.giveBack(x))
+	}
+	return x, nil
+}
+
+// countOn returns the number of blocks that stay on a device. The caller holds mu.
+func (b *blocks) countOn(device int) (n int) {
+	for at := range b.stays {
+		if at.device == device {
+			n++
+		}
+	}
+	return n
+}
+
+func (b *blocks) giveBack(x *loan) error {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	x.users--
+	if x.err != nil && b.stays[x.place] == x {
+		delete(b.stays, x.place)
+	}
+	if x.users > 0 || x.err != nil || b.stays[x.place] == x {
+		return nil
+	}
+	return x.block.close()
+}
+
+// evict lets some blocks go, each as soon as it has no user. The caller holds mu.
+func (b *blocks) evict(goes func(place) bool) (err error) {
+	for at, x := range b.stays {
+		if !goes(at) {
+			continue
+		}
+		delete(b.stays, at)
+		if x.users == 0 {
+			err = errors.Join(err, x.block.close())
+		}
+	}
+	return err
+}
+
+// keep evicts the blocks whose first shard is not marked. b may be nil.
+func (b *blocks) keep(marked []bool) error {
+	if b == nil {
+		return nil
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.evict(func(at place) bool { return !marked[at.index<<b.level] })
+}
+
+// shrink evicts all blocks, and halves the room. It reports false if there was none.
+func (b *blocks) shrink() (bool, error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	hadRoom := b.room > 0
+	b.room /= 2
+	return hadRoom, b.evict(func(place) bool { return true })
+}
+
+// close frees the programs, after keep has evicted all blocks. b may be nil.
+func (b *blocks) close() error {
+	if b == nil {
+		return nil
+	}
+	return b.programs.close()
+}
+
+// sum collects the sums of the listed blocks. If a device runs out of memory, because the estimate was too low or something
+// else has taken the room, fewer blocks stay on it.
+func (b *blocks) sum(ctx context.Context, q *Query, list []int, into collector, progress *meter) error {
+	summed := make([]bool, len(list))
+	for {
+		err := b.onDevices(list, func(i int, at place) error {
+			if ctx.Err() != nil || summed[i] {
+				return context.Cause(ctx)
+			}
+			sums := into.vector()
+			if err := b.sumBlock(ctx, q, at, sums); err != nil {
+				return err
+			}
+			into.add(Node{Level: b.level, Index: at.index}, sums)
+			summed[i] = true
+			progress.done.Add(int64((b.rowsOf(at.index) + shards.Size - 1) / shards.Size))
+			return nil
+		})
+		if !errors.Is(err, engine.ErrOutOfMemory) {
+			return err
+		}
+		if hadRoom, failure := b.shrink(); !hadRoom || failure != nil {
+			return errors.Join(err, failure)
+		}
+	}
+}
+
+// onDevices calls do for each listed block, with its index into the list. The blocks are dealt to the devices in turn.
+func (b *blocks) onDevices(list []int, do func(i int, at place) error) error {
+	return concurrent.For(b.devices, b.devices, func(_, device int) error {
+		var own []int
+		for i, index := range list {
+			if index%b.devices == device {
+				own = append(own, i)
+			}
+		}
+		return concurrent.For(blocksInFlight, len(own), func(_, k int) error {
+			return do(own[k], place{index: list[own[k]], device: device})
+		})
+	})
+}
+
+// sumBlock fills sums with a block's sums at all positions of a query.
+func (b *blocks) sumBlock(ctx context.Context, q *Query, at place, sums []byte) (err error) {
+	x, err := b.borrow(ctx, at)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, b.giveBack(x)) }()
+	p := b.programs.program
+	for _, group := range q.Positions {
+		f, err := b.programs.summing(blockVariant{order: q.Order, rows: b.rowsOf(at.index), lanes: q.Order.lanes(p, group)})
+		if err != nil {
+			return err
+		}
+		if err := x.block.sum(f, group, sums, q.Order.sumFloat()); err != nil {
+			return err
+		}
+		sums = sums[q.Order.sumBytes(p, group):]
+	}
+	return nil
+}
