@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -84,5 +85,40 @@ func TestXLAWorkerIsRecorded(t *testing.T) {
 		if !regexp.MustCompile(want).MatchString(summary) {
 			t.Errorf("the summary lacks %s:\n%s", want, summary)
 		}
+	}
+}
+
+// TestXLAWorkersShareTable has the devices of two workers hold a table that fits in neither, and kills one of them. If it fits
+// in each, they share nothing, and the other takes the chains over. The draws are those of one worker.
+func TestXLAWorkersShareTable(t *testing.T) {
+	require.SlowXLA(t)
+	for devices, isShared := range map[string]bool{"1x20MB": true, "1x400MB": false} {
+		t.Run(devices, func(t *testing.T) {
+			u, _, _ := open(t)
+			args := []string{"submit", "rating-curve", "--data", gaugings(t, 70_000), "--stream-rows", "yes", "--engine", "xla:cpu", "--seed", "1",
+				"--kernel", "nuts", "--max-tree-depth", "2", "--chains", "2", "--warmup", "0", "--step-size", "0.0005", "--draws", "150", "--lease", "3s"}
+			drawsOf := func(run string) string {
+				dir := filepath.Join(t.TempDir(), "pulled")
+				u.must(t, "watch", run)
+				u.must(t, "pull", run, dir)
+				u.must(t, "rm", run, "--yes")
+				return export(t, dir)
+			}
+			workers := []*process{deviceWorker(t, u, devices)}
+			alone := drawsOf(strings.TrimSpace(u.must(t, args...)))
+
+			workers = append(workers, deviceWorker(t, u, devices))
+			run := strings.TrimSpace(u.must(t, args...))
+			u.reaches(t, run, 20)
+			shares := func(w *process) bool { return w.shares("passes over the rows", run) }
+			if slices.ContainsFunc(workers, shares) != isShared {
+				t.Errorf("the workers share the passes: %t", !isShared)
+			}
+			holder := slices.IndexFunc(workers, func(w *process) bool { return regexp.MustCompile(`leased.*` + run).MatchString(w.out.String()) })
+			workers[max(0, holder)].kill()
+			if drawsOf(run) != alone {
+				t.Error("the draws differ from those of one worker")
+			}
+		})
 	}
 }

@@ -2,13 +2,16 @@ package bundle_test
 
 import (
 	"math"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/compiler/reduce"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
+	"github.com/drey-sampler/drey/pkg/tensor/stablehlo"
 )
 
 type cutRows struct {
@@ -134,9 +137,33 @@ func TestCut(t *testing.T) {
 						t.Errorf("position %d, %d rows at a time: %v, want %v", at, height, got, w)
 					}
 				}
+				got := rest + one(t, sumOfAll(t, c), slices.Concat([]*tensor.Array{values}, c.Shared, c.Columns)).Float64s()[0]
+				if w := want.Float64s()[0]; math.Abs(got-w) > 1e-11*math.Max(1, math.Abs(w)) {
+					t.Errorf("position %d, from the pattern: %v, want %v", at, got, w)
+				}
 			}
 		})
 	}
+}
+
+// sumOfAll returns the sum over all rows as a worker makes it, from the text of the cut's pattern.
+func sumOfAll(t *testing.T, c *reduce.Cut) *tensor.Func {
+	t.Helper()
+	f, err := c.Pattern()
+	if err != nil {
+		t.Fatal(err)
+	}
+	text, err := stablehlo.Print(f)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if f, err = stablehlo.Parse(text); err != nil {
+		t.Fatal(err)
+	}
+	if f, err = reduce.AtHeight(f, len(c.Columns), c.Rows); err != nil {
+		t.Fatal(err)
+	}
+	return f
 }
 
 func one(t *testing.T, f *tensor.Func, in []*tensor.Array) *tensor.Array {

@@ -62,7 +62,7 @@ func FuzzLanes(f *testing.F) {
 			args[0] = tensor.ArrayOf(tensor.F64, []int{len(at)}, at)
 			positions = append(positions, must(eval.Run(outside.Surrogate.Values, args))[0].Float64s())
 		}
-		p := &pass.Program{Density: outside.Surrogate.Sum, Columns: outside.Surrogate.Columns, Often: pass.Gradient}
+		p := &pass.Program{Density: outside.Surrogate.Sum, AnyRows: outside.Surrogate.AnyRows, Columns: outside.Surrogate.Columns, Often: pass.Gradient}
 		if !passtest.Check(t, wasm.Engine{}, p, table, positions) {
 			t.Error("the formula has no force")
 		}

@@ -48,7 +48,7 @@ func FuzzLanesOfRows(f *testing.F) {
 		data := totals.Data{Columns: m.Columns, Table: orPanic(shards.Of(columns)), Known: totals.Known{}}
 		b := orPanic(data.Specialise(t.Context(), orPanic(model.Compile(m, model.Options{}))))
 		cut := orPanic(b.Whole(m.Columns).Cut(""))
-		p := &pass.Program{Density: orPanic(cut.Sum(cut.Rows + int(seed%2))), Often: pass.Gradient}
+		p := &pass.Program{Density: orPanic(cut.Sum(cut.Rows + int(seed%2))), AnyRows: orPanic(cut.Pattern()), Often: pass.Gradient}
 		args := []*tensor.Array{nil}
 		for _, c := range columns {
 			p.Columns, args = append(p.Columns, c.Name), append(args, c.Array())

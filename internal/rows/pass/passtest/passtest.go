@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/compiler/grad"
+	"github.com/drey-sampler/drey/internal/compiler/reduce"
 	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/format/shards"
@@ -30,6 +31,9 @@ func Check(t testing.TB, eng engine.Engine, p *pass.Program, table shards.Table,
 	exact, err := interpret(t, p, table, positions[last])
 	if err != nil {
 		t.Fatal(err)
+	}
+	if p.AnyRows != nil && shards.Count(table) == 1 {
+		checkAnyRows(t, p, table, positions[last], exact)
 	}
 	h, err := pass.Local(eng, p, table, 1)
 	if err != nil {
@@ -64,6 +68,28 @@ func Check(t testing.TB, eng engine.Engine, p *pass.Program, table shards.Table,
 		}
 	}
 	return true
+}
+
+// checkAnyRows compares the program of a device with the exact sum of a table of one shard.
+func checkAnyRows(t testing.TB, p *pass.Program, table shards.Table, at []float64, exact pass.Sum) {
+	t.Helper()
+	f, err := reduce.AtHeight(p.AnyRows, len(p.Columns), shards.Rows(table))
+	if err != nil {
+		t.Fatal(err)
+	}
+	whole := *p
+	in := slices.Insert(slices.Clone(f.In), 1, p.Density.In[1]) // the number of rows, which f doesn't need
+	whole.Density, err = tensor.Trace(f.Name, f.Float, in, func(args []tensor.Value) []tensor.Value {
+		return f.ApplyWith(nil, slices.Concat(args[:1], args[2:])...)
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	got, err := interpret(t, &whole, table, at)
+	off := max(distance([]float64{got.Value}, []float64{exact.Value}), distance(got.Gradient, exact.Gradient))
+	if err != nil || !(off <= tolerances[pass.Gradient]) {
+		t.Errorf("the program for any number of rows is off by %g of its size; error %v", off, err)
+	}
 }
 
 // distance returns the largest difference, relative to 1 more than the largest wanted element.
