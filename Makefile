@@ -134,10 +134,10 @@ GPU_BENCH = DREY_XLA_VIRTUAL_DEVICES=1 $(or $(PYTHON),python3) -B -m bench.gpu -
 .PHONY: test-gpu-bench
 test-gpu-bench: build ## bench/gpu at tiny sizes on XLA's CPU plugin; needs NumPyro and BlackJAX; CASES=REGEX selects others
 	bin/$(DREY) xla install cpu --yes && rm -rf bin/gpu-bench
-	$(or $(PYTHON),python3) -B -m unittest -qb bench.gpu.tests.test_agreement bench.gpu.tests.test_session
+	$(or $(PYTHON),python3) -B -m unittest -qb bench.gpu.tests.test_agreement bench.gpu.tests.test_goals bench.gpu.tests.test_session
 	$(GPU_BENCH) right --only '$(or $(CASES),million|kernel/nuts|replay|python|streamed/default|fit/laplace)'
 	$(GPU_BENCH) step --only '$(or $(CASES),schools/8/(drey|numpyro.graphs))'
-	$(GPU_BENCH) fit --limit 300 --only '$(or $(CASES),schools/(drey|wasm|numpyro/cold|blackjax/cold))'
+	$(GPU_BENCH) fit --limit 300 --only '$(or $(CASES),mixed/drey/cold|schools/(drey|auto|wasm|numpyro:f32|blackjax:f32)/)'
 	$(GPU_BENCH) report
 
 test-cgo: ## the calls of XLA's plugin from programs that have C code; after make test-xla, with a C compiler

@@ -1,45 +1,53 @@
-"""The part `fit`: whole fits with the defaults, by drey on the engine and on wasm, by NumPyro and by BlackJAX."""
+"""The part `fit`: whole fits by drey on the engine, on wasm and with --engine auto, and by NumPyro and BlackJAX."""
 
 import json
+import math
+import signal
 import time
-from collections.abc import Callable
+from collections.abc import Iterator, Sequence
 from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
 import numpy as np
-from bench.gpu import peers, runs
+from bench.gpu import peers, runs, yardstick
 from bench.gpu.records import Record, Status
-from bench.gpu.session import Session, Task
+from bench.gpu.session import FollowUp, Measurement, Preparation, Session, Task
 from bench.runner import diagnostics, estimators
 from bench.runner.records import converged
 from bench.structured.simulate import Array
+from bench.tall import simulate
 
-MAIN_MODELS = ("tennis", "crossed", "logistic", "irt")
-OTHER_MODELS = ("schools", "sparse", "conjoint", "volatility", "hmm", "wide", "gp")
+TABLE = "mixed"  # a formula on Parquet files, which only drey fits
+TABLE_ROWS = 10_000_000
+MAIN_MODELS = ("tennis", "crossed", "logistic", "irt", "conjoint", "gp")
+OTHER_MODELS = ("schools", "sparse", "volatility", "hmm", "wide")
 
-LENGTHS = {"chains": 4, "warmup": 1000, "draws": 1000}  # drey's defaults; the peers have none
-TINY_LENGTHS = {"chains": 4, "warmup": 100, "draws": 100}
+# drey's tools, with their flags besides the engine.
+DREY_TOOLS: dict[str, list[str]] = {
+    "drey": [],
+    "drey:stop": ["--stop-ess=400", "--stop-rhat=1.01"],  # the peers' rule, but for every parameter
+    "drey:many": ["--chains=auto"],
+    "auto": [],
+    "wasm": [],
+}
 
-# Tools with the state of their cache of compiled programs. A warm fit follows the cold one that fills its cache.
-FIRST = (("drey", "cold"), ("drey", "warm"), ("wasm", "cold"), ("numpyro", "cold"), ("blackjax", "cold"))
-WARM_PEERS = (("numpyro", "warm"), ("blackjax", "warm"))
-WITH_GRAPHS = tuple((tool + peers.GRAPHS, cache) for tool in ("numpyro", "blackjax") for cache in ("cold", "warm"))
-
-# Models and tools, the most important first.
-ROUNDS = (
-    (MAIN_MODELS[:1], FIRST + WARM_PEERS),
-    (MAIN_MODELS[1:], FIRST),
-    (MAIN_MODELS[1:], WARM_PEERS),
-    (MAIN_MODELS, WITH_GRAPHS),
-    (OTHER_MODELS, FIRST + WARM_PEERS + WITH_GRAPHS),
-)
+# The peers' settings. With XLA's loops in CUDA graphs a step of each large model was about as fast or faster.
+PEER_SETTINGS: dict[str, Record] = {
+    "f32": {"precision": "f32", "chains": 4, "warmup": 200},
+    "f64": {"precision": "f64", "chains": 4, "warmup": 200},
+    "many": {"precision": "f32", "chains": 16, "warmup": 200},
+    "long": {"precision": "f64", "chains": 4, "warmup": 1000},
+}
+PEER_TOOLS = tuple(f"{library}:{name}" for name in PEER_SETTINGS for library in ("numpyro", "blackjax"))
+MOST_PEER_DRAWS = 10_000
+TINY_LENGTH = 100  # of warmup, and of the draws
 
 
 class Fit(NamedTuple):
     model: str
     tool: str
-    cache: str
+    cache: str  # of compiled programs. A warm fit follows the cold one that fills its cache
     seed: int
 
     def cache_directory(self, session: Session) -> Path:
@@ -55,58 +63,91 @@ def diagnose(draws: Array) -> Record:
     return result | {"ess_bulk": int(estimators.ess(bulk).min()), "converged": converged(result)}
 
 
-def run_drey(fit: Fit, task: Task) -> Array:
-    engine = task.options.engine if fit.tool == "drey" else "wasm"
+def model_arguments(task: Task, name: str) -> list[object]:
+    """Returns the arguments of drey run that name a model and its data, which it writes if no other case has."""
+    if name != TABLE:
+        return [runs.program_file(task, name)]
+    size = runs.model_size(task)
+    model = simulate.MODELS[name]
+    model = model._replace(levels=round(size * model.levels))
+    table = task.session.shared_file(name, partial(simulate.write, model, round(size * TABLE_ROWS)))
+    return [model.formula, f"--family={model.family}", "--data", table]
+
+
+def prepare_drey(fit: Fit, task: Task) -> Measurement:
+    engine = task.options.engine if fit.tool.startswith("drey") else fit.tool
     directory = task.directory / "run"
-    lengths = [f"--{name}={count}" for name, count in TINY_LENGTHS.items()] if task.options.tiny else []
-    flags = [f"--engine={engine}", f"--seed={fit.seed}", *lengths, "--json", "--progress=json", "--out", directory]
-    command = ["run", runs.program_file(task, fit.model), *flags, *task.options.drey_flags]
-    began = time.monotonic()
-    output = task.drey(*command, environment={"DREY_XLA_PROGRAMS": str(fit.cache_directory(task.session))}).finish()
-    task.facts["wall_seconds"] = time.monotonic() - began
-    task.deadline = task.session.deadline  # the limit doesn't cover reading the draws
-    task.facts |= runs.summary_facts(json.loads(output))
-    runs.description(directory, engine)
-    return runs.monitored(task, directory)
+    cache = fit.cache_directory(task.session)
+    flags = [*DREY_TOOLS[fit.tool], *task.options.drey_flags]
+    task.facts |= fit._asdict() | {"limit_seconds": task.options.limit, "flags": flags}
+    lengths = [f"--warmup={TINY_LENGTH}", f"--draws={TINY_LENGTH}"] if task.options.tiny else []
+    command = ["run", *model_arguments(task, fit.model), f"--engine={engine}", f"--seed={fit.seed}", *lengths, *flags]
+    command += ["--json", "--progress=json", "--out", directory]
 
-
-def run_peer(fit: Fit, task: Task) -> Array:
-    file = task.directory / "draws.npy"
-    lengths = TINY_LENGTHS if task.options.tiny else LENGTHS
-    options = lengths | {"seed": fit.seed, "size": runs.model_size(task)}
-    environment = peers.environment(task, fit.tool) | {
-        "JAX_COMPILATION_CACHE_DIR": str(fit.cache_directory(task.session)),
-        "JAX_PERSISTENT_CACHE_MIN_COMPILE_TIME_SECS": "0",
-    }
-    library = fit.tool.removesuffix(peers.GRAPHS)
-    output = task.python("fit_peers", library, fit.model, file, json.dumps(options), environment=environment).finish()
-    task.facts |= lengths | {"precision": "f64"} | json.loads(output.splitlines()[-1])
-    return np.load(file)
-
-
-def prepare(fit: Fit, finished: set[Fit], task: Task) -> Callable[[], None]:
-    """Exports the model if the tool needs that. The measurement adds the fit to `finished` if it ends in time."""
-    task.facts |= fit._asdict() | {"limit_seconds": task.options.limit}
-    is_drey = fit.tool in ("drey", "wasm")
-    if is_drey:
-        runs.program_file(task, fit.model)
-
-    def measure() -> None:
-        if fit.cache == "warm" and fit._replace(cache="cold") not in finished:
+    def measure() -> FollowUp | None:
+        if fit.cache == "warm" and not cache.exists():
             task.status = Status.NOT_STARTED
             task.facts["problem"] = "no cold fit has filled the cache"
-            return
-        task.deadline = time.monotonic() + task.options.limit
-        draws = run_drey(fit, task) if is_drey else run_peer(fit, task)
-        task.facts |= diagnose(draws)
-        finished.add(fit)
+            return None
+        began = time.monotonic()
+        task.deadline = began + task.options.limit
+        output = task.drey(*command, environment={"DREY_XLA_PROGRAMS": str(cache)}).finish()
+        task.facts["wall_seconds"] = time.monotonic() - began
+        summary = json.loads(output)
+        task.facts |= runs.summary_facts(summary) | {"engine": summary["engine"]}
+        run = runs.description(directory, summary["engine"] if engine == "auto" else engine)
+        task.facts["step_precision"] = run["settings"].get("step_precision")
+        task.facts["choices"] = {choice["topic"]: choice["reason"] for choice in run["plan"]["choices"]}
+        return lambda: task.facts.update(diagnose(runs.monitored(task, directory)))
 
     return measure
 
 
+def prepare_peer(fit: Fit, best: dict[tuple[str, int], float], task: Task) -> Measurement:
+    """Leaves a process waiting with its data. `best` has the peers' least converged time for each model and seed."""
+    library, name = fit.tool.split(":")
+    settings = PEER_SETTINGS[name] | {"most_draws": MOST_PEER_DRAWS}
+    if task.options.tiny:
+        settings |= {"warmup": TINY_LENGTH, "most_draws": TINY_LENGTH}
+    limit = min(task.options.limit, best.get((fit.model, fit.seed), math.inf))  # a slower setting is of no interest
+    task.facts |= fit._asdict() | settings | {"limit_seconds": limit}
+    options = settings | {"seed": fit.seed, "size": runs.model_size(task), "limit": limit}
+    file = task.directory / "draws.npy"
+    environment = peers.environment(task, library + peers.GRAPHS) | {"XLA_PYTHON_CLIENT_PREALLOCATE": "false"}
+    child = task.python("fit_peers", library, fit.model, file, json.dumps(options), environment=environment)
+    child.wait_for(lambda: "ready" in child.output())
+
+    def measure() -> None:
+        child.close_input()
+        last_line = child.finish(allowed=(0, -signal.SIGALRM)).splitlines()[-1]
+        if child.process.returncode:
+            task.status = Status.LIMIT
+            task.facts["reached"] = json.loads(last_line) if last_line != "ready" else None
+            return
+        task.facts |= json.loads(last_line) | diagnose(np.load(file))
+        if task.facts["converged"]:
+            best[fit.model, fit.seed] = task.facts["wall_seconds"]
+
+    return measure
+
+
+def rounds(seeds: int) -> Iterator[Sequence[Fit]]:
+    """Yields the fits that are prepared together, the most important first."""
+    tools = [*DREY_TOOLS, *PEER_TOOLS]
+    for models in ((TABLE, *MAIN_MODELS), OTHER_MODELS):
+        for tool in tools:
+            fitted = [model for model in models if tool in DREY_TOOLS or model != TABLE]
+            for seed in range(1, seeds + 1):
+                yield [Fit(model, tool, "cold", seed) for model in fitted]
+        yield [Fit(model, "drey", "warm", 1) for model in models]
+
+
 def measure(session: Session) -> None:
-    finished: set[Fit] = set()
-    for models, tools in ROUNDS:
-        seeds = range(1, session.options.seeds + 1)
-        fits = [Fit(model, tool, cache, seed) for seed in seeds for model in models for tool, cache in tools]
-        session.run_in_turn({"/".join(map(str, fit)): partial(prepare, fit, finished) for fit in fits})
+    best: dict[tuple[str, int], float] = {}
+    cases: dict[str, Preparation] = {yardstick.CASE: yardstick.prepare}  # compiled beside the first round's exports
+    for fits in rounds(session.options.seeds):
+        for fit in fits:
+            preparation = partial(prepare_drey, fit) if fit.tool in DREY_TOOLS else partial(prepare_peer, fit, best)
+            cases["/".join(map(str, fit))] = preparation
+        session.run_in_turn(cases)
+        cases = {}

@@ -1,13 +1,16 @@
-"""Fits a model with NumPyro's or BlackJAX's NUTS, with vectorised chains in f64 and otherwise their defaults.
+"""Fits a model with NumPyro's or BlackJAX's NUTS and vectorised chains, until the monitored parameters have converged.
 
-Its arguments are the library, the model, the file for the monitored draws, and the other options as JSON. It prints
-the result as JSON. The time runs from data on the host to draws on the host, so it leaves out imports.
+Its arguments are the library, the model, the file for the monitored draws, and the other options as JSON. It builds the
+model and prints a line. Once its standard input is closed, it fits, and prints its progress as JSON after each batch of
+draws. The time runs from data on the host to draws on the host, without the diagnostics. At the limit SIGALRM ends it.
 """
 
 import importlib
 import json
+import signal
 import sys
 import time
+from collections.abc import Iterator
 from typing import Any
 
 import jax
@@ -15,64 +18,111 @@ import numpy as np
 import numpyro
 from bench.gpu import models
 from bench.runner import diagnostics
-from numpyro.infer import MCMC, NUTS
+from bench.runner.records import converged
+from numpyro.infer import NUTS
 from numpyro.infer.util import initialize_model
 
-
-def sample_numpyro(model: models.Model, key: Any, chains: int, warmup: int, draws: int) -> tuple[Any, Any, Any]:
-    """Returns the sites, the numbers of leapfrog steps and the divergences, each [chain, draw, ...]."""
-    lengths = {"num_chains": chains, "num_warmup": warmup, "num_samples": draws}
-    mcmc = MCMC(NUTS(model.function), **lengths, chain_method="vectorized", progress_bar=False)
-    mcmc.run(key, extra_fields=("num_steps", "diverging"), **jax.device_put(model.data))
-    statistics = mcmc.get_extra_fields(group_by_chain=True)
-    return mcmc.get_samples(group_by_chain=True), statistics["num_steps"], statistics["diverging"]
+BATCH = 50  # draws of each chain; it divides the warmup
+CHECK_GROWTH = 1.1  # of the draws between two checks, so a peer draws about 5 % more than it must
 
 
-def sample_blackjax(model: models.Model, key: Any, chains: int, warmup: int, draws: int) -> tuple[Any, Any, Any]:
-    """Returns what sample_numpyro does. Each chain has Stan's windowed adaptation, and NumPyro's initial point."""
+def sample_numpyro(model: models.Model, key: Any, chains: int, warmup: int) -> Iterator[tuple[Any, Any, Any]]:
+    """Yields batches of the sites, the numbers of leapfrog steps and the divergences, each [draw, chain, ...].
+
+    Unlike in MCMC.run, the data are arguments of the compiled program, so XLA spends no time on folding constants.
+    """
+    data = jax.device_put(model.data)
+    kernel = NUTS(model.function)
+    keys = jax.random.split(key, chains)
+    state = jax.jit(lambda data: kernel.init(keys, warmup, model_args=(), model_kwargs=data))(data)
+
+    @jax.jit
+    def advance(state: Any, data: Any) -> Any:
+        constrain = jax.vmap(kernel.postprocess_fn((), data))
+
+        def transition(state: Any, _: None) -> Any:
+            state = kernel.sample(state, (), data)
+            return state, (constrain(state.z), state.num_steps, state.diverging)
+
+        return jax.lax.scan(transition, state, length=BATCH)
+
+    # With weak types in the initial state, `advance` would be compiled twice.
+    state = jax.tree.map(lambda leaf: leaf.astype(leaf.dtype) if jax.typeof(leaf).weak_type else leaf, state)
+    for _ in range(warmup // BATCH):
+        state, _ = advance(state, data)
+    while True:
+        state, batch = advance(state, data)
+        yield batch
+
+
+def sample_blackjax(model: models.Model, key: Any, chains: int, warmup: int) -> Iterator[tuple[Any, Any, Any]]:
+    """Yields what sample_numpyro does. Each chain has Stan's windowed adaptation, and NumPyro's initial point."""
     import blackjax
 
     data = jax.device_put(model.data)
-    initial_keys, chain_keys = jax.random.split(key, (2, chains))
+    initial_keys, warmup_keys, keys = jax.random.split(key, (3, chains))
     prepared = initialize_model(initial_keys, model.function, model_kwargs=data, dynamic_args=True)
 
-    def run_chain(key: Any, position: Any, data: Any) -> tuple[Any, Any, Any]:
-        potential = prepared.potential_fn(**data)
+    def log_density(data: Any) -> Any:
+        return lambda position: -prepared.potential_fn(**data)(position)
+
+    def adapt(key: Any, position: Any, data: Any) -> Any:
+        no_history = blackjax.adaptation.base.get_filter_adapt_info_fn()
+        adaptation = blackjax.window_adaptation(blackjax.nuts, log_density(data), adaptation_info_fn=no_history)
+        return adaptation.run(key, position, warmup)[0]
+
+    def advance_chain(key: Any, state: Any, parameters: Any, data: Any) -> Any:
+        kernel = blackjax.nuts(log_density(data), **parameters)
         constrain = prepared.postprocess_fn(**data)
 
-        def log_density(position: Any) -> Any:
-            return -potential(position)
+        def transition(carry: Any, _: None) -> Any:
+            key, step_key = jax.random.split(carry[0])
+            state, info = kernel.step(step_key, carry[1])
+            return (key, state), (constrain(state.position), info.num_integration_steps, info.is_divergent)
 
-        no_history = blackjax.adaptation.base.get_filter_adapt_info_fn()
-        adaptation = blackjax.window_adaptation(blackjax.nuts, log_density, adaptation_info_fn=no_history)
-        warmup_key, sampling_key = jax.random.split(key)
-        (state, parameters), _ = adaptation.run(warmup_key, position, warmup)
-        kernel = blackjax.nuts(log_density, **parameters)
+        return jax.lax.scan(transition, (key, state), length=BATCH)
 
-        def transition(state: Any, key: Any) -> Any:
-            state, info = kernel.step(key, state)
-            return state, (constrain(state.position), info.num_integration_steps, info.is_divergent)
-
-        return jax.lax.scan(transition, state, jax.random.split(sampling_key, draws))[1]
-
-    return jax.jit(jax.vmap(run_chain, in_axes=(0, 0, None)))(chain_keys, prepared.param_info.z, data)
+    state, parameters = jax.jit(jax.vmap(adapt, in_axes=(0, 0, None)))(warmup_keys, prepared.param_info.z, data)
+    advance = jax.jit(jax.vmap(advance_chain, in_axes=(0, 0, 0, None), out_axes=(0, 1)))
+    while True:
+        (keys, state), batch = advance(keys, state, parameters, data)
+        yield batch
 
 
 def main(library: str, name: str, file: str, text: str) -> None:
     options = json.loads(text)
-    numpyro.enable_x64()
+    numpyro.enable_x64(options["precision"] == "f64")
+    jax.config.update("jax_default_matmul_precision", "highest")  # TF32 has too few bits for a log density
     importlib.import_module(library)
     model = models.build(name, options["size"])
     sample = {"numpyro": sample_numpyro, "blackjax": sample_blackjax}[library]
+    print("ready", flush=True)
+    sys.stdin.read()
 
-    began = time.perf_counter()
-    key = jax.random.key(options["seed"])
-    sites, steps, diverging = jax.device_get(sample(model, key, options["chains"], options["warmup"], options["draws"]))
-    wall_seconds = time.perf_counter() - began
+    progress = {"wall_seconds": 0.0, "draws": 0, "leapfrogs": 0, "divergences": 0}
+    monitored = []
+    checked = 0.0
+    batches = None
+    while progress["draws"] < options["most_draws"]:
+        signal.setitimer(signal.ITIMER_REAL, max(options["limit"] - progress["wall_seconds"], 1e-6))
+        began = time.perf_counter()
+        batches = batches or sample(model, jax.random.key(options["seed"]), options["chains"], options["warmup"])
+        sites, steps, diverging = jax.device_get(next(batches))
+        progress["wall_seconds"] += time.perf_counter() - began
+        signal.setitimer(signal.ITIMER_REAL, 0)
 
-    np.save(file, diagnostics.select(diagnostics.varying(sites)))
-    counts = {"leapfrogs": int(steps.sum()), "divergences": int(diverging.sum())}
-    print(json.dumps({"wall_seconds": wall_seconds, **counts}))
+        progress["draws"] += BATCH
+        progress["leapfrogs"] += int(steps.sum())
+        progress["divergences"] += int(diverging.sum())
+        print(json.dumps(progress), flush=True)
+        by_chain = {site: np.swapaxes(values, 0, 1) for site, values in sites.items()}
+        monitored.append(diagnostics.select(diagnostics.varying(by_chain)))
+        draws = np.concatenate(monitored, axis=1)
+        if progress["draws"] >= CHECK_GROWTH * checked:
+            checked = progress["draws"]
+            if converged(diagnostics.diagnose(draws)):
+                break
+    np.save(file, draws)
 
 
 if __name__ == "__main__":

@@ -4,18 +4,17 @@ import math
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
-from bench.gpu import records
+from bench.gpu import goals, records, yardstick
+from bench.gpu.goals import MICROSECONDS, NONE
 from bench.gpu.records import Record, Status
 from bench.runner.markdown import figure, table
 
-NONE = "–"
 PROBLEM_WIDTH = 200
-MICROSECONDS = 1e6
 
 
 def outcome(record: Record) -> str:
     if record["status"] == Status.LIMIT and "limit_seconds" in record:
-        return f"over {record['limit_seconds']:g} s"
+        return f"over {figure(record['limit_seconds'])} s"
     problem = " ".join(record.get("problem", "").replace("|", "/").split())[:PROBLEM_WIDTH]
     return f"{record['status']}: {problem}" if problem else record["status"]
 
@@ -69,10 +68,11 @@ def fit_table(cases: Sequence[Record]) -> str:
         verdict = "yes" if record["converged"] else "no"
         return [*names, figure(record["wall_seconds"]), figure(ess), r_hat(record), verdict, speed]
 
-    models = [record["case"].partition("/")[0] for record in cases]
-    ordered = sorted(cases, key=lambda record: models.index(record["case"].partition("/")[0]))
+    fits = [record for record in cases if record["case"] != yardstick.CASE]
+    models = [record["case"].partition("/")[0] for record in fits]
+    ordered = sorted(fits, key=lambda record: models.index(record["case"].partition("/")[0]))
     header = ["model", "tool", "cache", "seed", "wall s", "least bulk ESS", "largest R-hat", "converged", "ESS/s"]
-    return table(header, map(row, ordered))
+    return "\n\n".join([table(header, map(row, ordered)), *goals.tables(cases)])
 
 
 TABLES: dict[str, Callable[[Sequence[Record]], str]] = {"right": right_table, "step": step_table, "fit": fit_table}

@@ -24,10 +24,13 @@ from bench.gpu.records import Record, Status
 ROOT = Path(__file__).resolve().parents[2]
 CLOSING_SECONDS = 5  # of a part's time are kept for killing processes and writing the last records
 PREPARATION_SHARE = 0.6  # of the time left: one slow compilation must leave time to measure the other cases
+FOLLOW_UP_SECONDS = 10  # of a part's time are kept for the follow-ups of the measurements that have ended
 
 T = TypeVar("T")
 Check: TypeAlias = Callable[["Task"], None]
-Preparation: TypeAlias = Callable[["Task"], Callable[[], None]]  # returns the measurement that it has prepared
+FollowUp: TypeAlias = Callable[[], None]  # work on a measurement's results, which is not timed
+Measurement: TypeAlias = Callable[[], FollowUp | None]
+Preparation: TypeAlias = Callable[["Task"], Measurement]
 
 
 @dataclass(frozen=True)
@@ -108,25 +111,30 @@ class Session:
             list(pool.map(run, chosen, chosen.values()))
 
     def run_in_turn(self, preparations: Mapping[str, Preparation]) -> None:
-        """Prepares the selected cases concurrently, and then measures one at a time while all others are idle."""
+        """Prepares the selected cases concurrently, measures one at a time, and runs the follow-ups concurrently."""
+        self.deadline -= FOLLOW_UP_SECONDS
         now = time.monotonic()
         prepared_by = now + PREPARATION_SHARE * (self.deadline - now)
 
-        def prepare(task: Task) -> Callable[[], None] | None:
-            task.deadline = prepared_by
-            measure = task.attempt(lambda: preparations[task.name](task))
-            if measure is None:
+        def advance(task: Task, action: Callable[[], T | None] | None, deadline: float = math.inf) -> T | None:
+            """Returns the case's next action. Without one, the case has ended."""
+            if action is None:
+                return None
+            task.deadline = deadline
+            following = task.attempt(action)
+            if following is None:
                 task.record()
-            return measure
+            return following
+
+        def prepare(task: Task) -> Measurement | None:
+            return advance(task, lambda: preparations[task.name](task), prepared_by)
 
         tasks = [Task(self, name) for name in self.selected(preparations)]
         with ThreadPoolExecutor(self.options.jobs) as pool:
             measurements = list(pool.map(prepare, tasks))
-        for task, measure in zip(tasks, measurements, strict=True):
-            if measure:
-                task.deadline = math.inf
-                task.attempt(measure)
-                task.record()
+            follow_ups = [advance(task, measure) for task, measure in zip(tasks, measurements, strict=True)]
+            self.deadline += FOLLOW_UP_SECONDS
+            list(pool.map(lambda task, follow_up: advance(task, follow_up), tasks, follow_ups))
 
 
 class Task:

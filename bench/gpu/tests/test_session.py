@@ -55,11 +55,24 @@ class SessionTest(unittest.TestCase):
 
         def prepare(task):
             events.append("prepare " + task.name)
-            return lambda: events.append("measure " + task.name)
+
+            def measure():
+                events.append("measure " + task.name)
+                return lambda: events.append("follow " + task.name)
+
+            return measure
 
         self.session.run_in_turn({"a": prepare, "broken": lambda task: 1 / 0, "b": prepare})
-        self.assertEqual(events, ["prepare a", "prepare b", "measure a", "measure b"])
+        self.assertEqual(events, ["prepare a", "prepare b", "measure a", "measure b", "follow a", "follow b"])
         self.assertEqual(self.recorded()["broken"]["status"], "failed")
+
+    def test_measurement_that_ended_in_time_is_followed_up(self):
+        def late():
+            self.session.deadline = time.monotonic() - 1
+            return lambda: None
+
+        self.session.run_in_turn({"a": lambda task: late, "b": lambda task: late})
+        self.assertEqual({case: r["status"] for case, r in self.recorded().items()}, {"a": "ok", "b": "not started"})
 
     def test_incomplete_line_is_ignored(self):
         self.session.run_concurrently({"a": lambda task: None})
