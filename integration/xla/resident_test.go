@@ -3,6 +3,7 @@ package xla_test
 // This file checks tables that live on virtual devices, whole or in blocks.
 
 import (
+	"errors"
 	"math"
 	"path/filepath"
 	"reflect"
@@ -152,5 +153,37 @@ func TestResidentChains(t *testing.T) {
 				t.Errorf("extended on two devices, the draws are %v; want %v", again, got)
 			}
 		})
+	}
+}
+
+// TestTableIsUploadedOnce checks that the stages of a run share one copy of its table, and that they free it.
+func TestTableIsUploadedOnce(t *testing.T) {
+	const rows, tableBytes = 40_000, 40_000 * 20
+	cfg := onVirtual(t, "1x200MB")
+	cfg.ShareRows = plan.Yes
+	p := groupedPlan(t, cfg, rows)
+	eng := p.Engines.Main
+	var residence pass.Residence
+	var copied []int64
+	for stage := range 3 {
+		before := engines.Usage(eng).BytesToDevice
+		holder, err := residence.NewPass(eng, p.Run.Surrogate, p.Run.Columns, nil, 1)
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, err = holder.Sums(t.Context(), pass.Value, groupedPositions(1))
+		if stage == 1 {
+			err = errors.Join(err, residence.Vacate())
+		}
+		if err = errors.Join(err, holder.Close()); err != nil {
+			t.Fatal(err)
+		}
+		copied = append(copied, engines.Usage(eng).BytesToDevice-before)
+	}
+	if copied[0] < tableBytes/2 || copied[0] > tableBytes+1000 || copied[1] > 1000 || copied[2] != copied[0] {
+		t.Errorf("the stages copied %v bytes", copied)
+	}
+	if err := residence.Vacate(); err != nil || eng.(engine.Metered).MemoryInUse(0) != 0 {
+		t.Errorf("%d bytes remain on the device; error %v", eng.(engine.Metered).MemoryInUse(0), err)
 	}
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/worker/peers"
 	"github.com/drey-sampler/drey/internal/execute/taskpool"
 	"github.com/drey-sampler/drey/internal/execute/watchdog"
-	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/system/trouble"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -37,7 +36,7 @@ func (w *worker) share(r *run, g *transport.Grant) (_ *peers.Sharing, err error)
 	}
 	if !r.isJob() {
 		b, streamed := r.job.Bundle.Surrogate, r.job.Config.Rows
-		rows.Sums, err = pass.NewPass(r.watchdog.Engine(r.engine.engine), b, r.job.Columns, streamed, rows.Threads)
+		rows.Sums, err = r.job.Config.Residence.NewPass(r.watchdog.Engine(r.engine.engine), b, r.job.Columns, streamed, rows.Threads)
 		if err != nil {
 			return nil, err
 		}

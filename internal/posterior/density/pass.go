@@ -24,6 +24,7 @@ type allRows struct {
 	outside *bundle.Reduced // the model without its rows
 	table   shards.Table
 	threads int
+	later   []pass.Order // see Options.LaterOrders
 
 	mu            sync.Mutex
 	rows          *pass.Holder      // nil unless the pass is open
@@ -109,8 +110,11 @@ func (p *allRows) open() (err error) {
 	if s.AnyRows, err = PromoteFunc(s.AnyRows, len(s.Shared)+len(s.Columns)); err != nil {
 		return err
 	}
-	p.rows, err = pass.NewPass(p.engineFor(s), s, r.Columns, p.table, p.threads)
-	return err
+	if p.rows, err = pass.ResidenceOf(p.ctx).NewPass(p.engineFor(s), s, r.Columns, p.table, p.threads); err != nil {
+		return err
+	}
+	p.rows.CompileAhead(p.later...)
+	return nil
 }
 
 // minDeviceSeconds is the static bound on the time of a gradient on one core from which a device makes the passes. A fit takes

@@ -42,7 +42,7 @@ func (d *Density) offerRowsInMemory(m *bundle.Reduced, c *reduce.Cut, read int, 
 	if 2*read < c.Rows {
 		return
 	}
-	w := &weighted{cut: c, pass: &allRows{ctx: o.Context, engine: o.Engine, threads: o.Threads}}
+	w := &weighted{cut: c, pass: &allRows{ctx: o.Context, engine: o.Engine, threads: o.Threads, later: o.LaterOrders}}
 	d.offerRows(read, w, func() (err error) {
 		if err := w.takePrograms(m); err != nil {
 			return err

@@ -33,6 +33,8 @@ type Options struct {
 	ForMap  bool // a transport map may be fitted, which needs a more accurate coreset than a search
 	// ForExpansion says that an expansion starts from the mode. Its bits must not depend on whether the rows are streamed.
 	ForExpansion bool
+	// LaterOrders are those of the chains' passes, which a device compiles while it makes the first ones.
+	LaterOrders []pass.Order
 }
 
 // Tall is what a Density has instead of a program for all rows.
@@ -91,7 +93,7 @@ func OfTable(m *bundle.Reduced, c *reduce.Cut, table shards.Table, o Options) (*
 	if err != nil {
 		return nil, err
 	}
-	w.pass = &allRows{ctx: o.Context, engine: o.Engine, outside: outside, table: table, threads: o.Threads}
+	w.pass = &allRows{ctx: o.Context, engine: o.Engine, outside: outside, table: table, threads: o.Threads, later: o.LaterOrders}
 	if table == nil {
 		if table, err = tableOf(outside); err != nil {
 			return nil, err

@@ -9,6 +9,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/compiler/reduce"
 	"github.com/drey-sampler/drey/internal/engine"
+	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/internal/system/memo"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -22,6 +23,8 @@ type blockPrograms struct {
 	traced  func(blockVariant) (*tensor.Func, error)
 	summing func(blockVariant) (*blockExecutable, error)
 	filling func(blockFill) (engine.Executable, error)
+
+	ahead sync.WaitGroup // see compileAhead
 
 	mu       sync.Mutex // guards the field below
 	compiled []engine.Executable
@@ -122,8 +125,19 @@ func (c *blockPrograms) compile(f *tensor.Func, options engine.Options) (engine.
 	return x, err
 }
 
+// compileAhead compiles a variant on another goroutine.
+func (c *blockPrograms) compileAhead(v blockVariant) {
+	c.ahead.Go(func() {
+		_ = concurrent.Guard(func() error { // whoever needs the program gets its error
+			_, err := c.summing(v)
+			return err
+		})
+	})
+}
+
 // close frees the executables. Their sessions must be closed first.
 func (c *blockPrograms) close() (err error) {
+	c.ahead.Wait()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, x := range c.compiled {

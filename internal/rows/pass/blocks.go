@@ -13,13 +13,22 @@ import (
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 )
 
-// blocks is a table on the devices of an engine. Passes must take turns; otherwise it is safe for concurrent use.
+// blocks is one holder's access to a table on devices. It is safe for concurrent use.
 type blocks struct {
+	*deviceTable
+	loader    *loader
+	threads   int        // that read shards
+	residence *Residence // nil unless that owns deviceTable
+}
+
+// deviceTable is a table on the devices of an engine, with the programs that sum it.
+type deviceTable struct {
 	blockLayout
+	rows     int
 	devices  int
-	threads  int // that read shards
-	loader   *loader
 	programs *blockPrograms
+
+	turn sync.Mutex // serializes passes
 
 	mu    sync.Mutex // guards the fields below, and those of each loan
 	room  int        // the blocks that may stay on each device; at first blockLayout.resident
@@ -35,7 +44,19 @@ type loan struct {
 	users int
 }
 
-func newBlocks(eng engine.Engine, p *Program, l *loader, threads int) (*blocks, error) {
+// newBlocks shares the table of a residence if it can. That may be nil.
+func newBlocks(eng engine.Engine, p *Program, l *loader, threads int, residence *Residence) (_ *blocks, err error) {
+	b := &blocks{loader: l, threads: threads}
+	open := func() (*deviceTable, error) { return newDeviceTable(eng, p, l) }
+	if b.deviceTable, err = residence.enter(p, shards.Rows(l.table), open); b.deviceTable != nil || err != nil {
+		b.residence = residence
+		return b, err
+	}
+	b.deviceTable, err = open()
+	return b, err
+}
+
+func newDeviceTable(eng engine.Engine, p *Program, l *loader) (*deviceTable, error) {
 	var derived int64
 	if l.deriver != nil {
 		derived = l.deriver.bytes() / int64(p.Height())
@@ -44,20 +65,18 @@ func newBlocks(eng engine.Engine, p *Program, l *loader, threads int) (*blocks, 
 	if err != nil {
 		return nil, err
 	}
-	devices := engine.DevicesOf(eng)
-	layout := layoutFor(shards.Rows(l.table), row, devices.Memory)
-	return &blocks{
-		blockLayout: layout, devices: max(1, devices.Count), threads: threads, loader: l,
+	devices, rows := engine.DevicesOf(eng), shards.Rows(l.table)
+	layout := layoutFor(rows, row, devices.Memory)
+	return &deviceTable{
+		blockLayout: layout, rows: rows, devices: max(1, devices.Count),
 		programs: newBlockPrograms(eng, p), room: layout.resident, stays: map[place]*loan{},
 	}, nil
 }
 
 // height returns the rows of a full block.
-func (b *blocks) height() int { return shards.Size << b.level }
+func (b *deviceTable) height() int { return shards.Size << b.level }
 
-func (b *blocks) rowsOf(index int) int {
-	return min(b.height(), shards.Rows(b.loader.table)-index*b.height())
-}
+func (b *deviceTable) rowsOf(index int) int { return min(b.height(), b.rows-index*b.height()) }
 
 // borrow returns a block on a device, which the caller must give back. Passes are cyclic, so the first to be read stay.
 func (b *blocks) borrow(ctx context.Context, at place) (*loan, error) {
@@ -80,7 +99,7 @@ func (b *blocks) borrow(ctx context.Context, at place) (*loan, error) {
 }
 
 // countOn returns the number of blocks that stay on a device. The caller holds mu.
-func (b *blocks) countOn(device int) (n int) {
+func (b *deviceTable) countOn(device int) (n int) {
 	for at := range b.stays {
 		if at.device == device {
 			n++
@@ -89,7 +108,7 @@ func (b *blocks) countOn(device int) (n int) {
 	return n
 }
 
-func (b *blocks) giveBack(x *loan) error {
+func (b *deviceTable) giveBack(x *loan) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	x.users--
@@ -103,7 +122,7 @@ func (b *blocks) giveBack(x *loan) error {
 }
 
 // evict lets some blocks go, each as soon as it has no user. The caller holds mu.
-func (b *blocks) evict(goes func(place) bool) (err error) {
+func (b *deviceTable) evict(goes func(place) bool) (err error) {
 	for at, x := range b.stays {
 		if !goes(at) {
 			continue
@@ -116,9 +135,9 @@ func (b *blocks) evict(goes func(place) bool) (err error) {
 	return err
 }
 
-// keep evicts the blocks whose first shard is not marked. b may be nil.
+// keep evicts the blocks whose first shard is not marked, unless they are a residence's. b may be nil.
 func (b *blocks) keep(marked []bool) error {
-	if b == nil {
+	if b == nil || b.residence != nil {
 		return nil
 	}
 	b.mu.Lock()
@@ -127,7 +146,7 @@ func (b *blocks) keep(marked []bool) error {
 }
 
 // shrink evicts all blocks, and halves the room. It reports false if there was none.
-func (b *blocks) shrink() (bool, error) {
+func (b *deviceTable) shrink() (bool, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	hadRoom := b.room > 0
@@ -135,17 +154,32 @@ func (b *blocks) shrink() (bool, error) {
 	return hadRoom, b.evict(func(place) bool { return true })
 }
 
-// close frees the programs, after keep has evicted all blocks. b may be nil.
+// close ends a holder's access. b may be nil.
 func (b *blocks) close() error {
-	if b == nil {
+	switch {
+	case b == nil:
+		return nil
+	case b.residence != nil:
+		b.residence.leave()
 		return nil
 	}
-	return b.programs.close()
+	return b.free()
+}
+
+// free frees the blocks and the programs, which are made again if they are needed. No pass may be under way.
+func (b *deviceTable) free() error {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	programs := b.programs
+	b.programs = newBlockPrograms(programs.engine, programs.program)
+	return errors.Join(b.evict(func(place) bool { return true }), programs.close())
 }
 
 // sum collects the sums of the listed blocks. If a device runs out of memory, because the estimate was too low or something
 // else has taken the room, fewer blocks stay on it.
 func (b *blocks) sum(ctx context.Context, q *Query, list []int, into collector, progress *meter) error {
+	b.turn.Lock()
+	defer b.turn.Unlock()
 	summed := make([]bool, len(list))
 	for {
 		err := b.onDevices(list, func(i int, at place) error {

@@ -42,6 +42,11 @@ func Work(s *bundle.Surrogate, iterations float64) workload.Estimate {
 // NewPass returns an evaluator of the sum over the rows that a bundle's log density leaves out. The rows come from
 // table, or from columns if that is nil. threads is the number of threads; 0 means one per core.
 func NewPass(eng engine.Engine, s *bundle.Surrogate, columns []dataset.Column, table shards.Table, threads int) (*Holder, error) {
+	return (*Residence)(nil).NewPass(eng, s, columns, table, threads)
+}
+
+// NewPass is the function of that name for a stage of the residence's run. r may be nil.
+func (r *Residence) NewPass(eng engine.Engine, s *bundle.Surrogate, columns []dataset.Column, table shards.Table, threads int) (*Holder, error) {
 	shared, err := NamedColumns(columns, s.Shared)
 	if err != nil {
 		return nil, err
@@ -55,7 +60,7 @@ func NewPass(eng engine.Engine, s *bundle.Surrogate, columns []dataset.Column, t
 		for _, c := range table.Columns() {
 			program.Columns = append(program.Columns, c.Name)
 		}
-		return Local(eng, program, table, threads)
+		return newHolder(eng, program, table, threads, r)
 	}
 	rows, err := NamedColumns(columns, s.Columns)
 	if err != nil {
@@ -64,5 +69,5 @@ func NewPass(eng engine.Engine, s *bundle.Surrogate, columns []dataset.Column, t
 	if table, err = shards.Of(rows); err != nil {
 		return nil, err
 	}
-	return Local(eng, program, table, threads)
+	return newHolder(eng, program, table, threads, r)
 }

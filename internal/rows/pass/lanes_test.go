@@ -93,8 +93,8 @@ func TestLongLeaves(t *testing.T) {
 	}{{12*shards.Size - 7, tensor.F64}, {12*shards.Size + 7, tensor.F64}, {13 * shards.Size, tensor.F64}, {12*shards.Size - 7, tensor.F32}} {
 		d := newGroupedRows(c.rows)
 		h := must(pass.Local(wasm.Engine{}, multilevel(c.float), d.table(t, c.float), 2))
-		if h.LeafShards() != 2 {
-			t.Fatalf("leaves of %d shards", h.LeafShards())
+		if h.OwnLeafShards() != 2 {
+			t.Fatalf("leaves of %d shards", h.OwnLeafShards())
 		}
 		at := randomPositions(3, groupLevels+1)
 		want := d.sum(at[2])

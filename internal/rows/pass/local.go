@@ -39,6 +39,11 @@ type Holder struct {
 // Local returns a pass of p over the table columns that p names. It uses the given number of threads; 0 means one per
 // core.
 func Local(eng engine.Engine, p *Program, table shards.Table, threads int) (*Holder, error) {
+	return newHolder(eng, p, table, threads, nil)
+}
+
+// newHolder is Local with a residence, which may be nil.
+func newHolder(eng engine.Engine, p *Program, table shards.Table, threads int, residence *Residence) (*Holder, error) {
 	if threads < 1 {
 		threads = runtime.GOMAXPROCS(0)
 	}
@@ -64,7 +69,7 @@ func Local(eng engine.Engine, p *Program, table shards.Table, threads int) (*Hol
 	}
 	if engines.OnDevice(eng) {
 		if p.AnyRows != nil && l.count > 0 {
-			if l.blocks, err = newBlocks(eng, p, l.loader, threads); err != nil {
+			if l.blocks, err = newBlocks(eng, p, l.loader, threads, residence); err != nil {
 				return nil, errors.Join(err, l.loader.deriver.close())
 			}
 		}
@@ -110,6 +115,17 @@ func (l *Holder) Prepare(ctx context.Context, list []int) error {
 		}
 		return err
 	})
+}
+
+// CompileAhead begins to compile the programs of some orders for a device, while the host does other work. A pass that
+// needs one reports its error.
+func (l *Holder) CompileAhead(orders ...Order) {
+	if l.blocks == nil {
+		return
+	}
+	for _, order := range orders {
+		l.blocks.programs.compileAhead(blockVariant{order: order, rows: l.blocks.rowsOf(0), lanes: deviceLanes})
+	}
 }
 
 // Keep evicts all shards that are not listed.

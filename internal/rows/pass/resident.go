@@ -8,7 +8,6 @@ import (
 	"io"
 
 	"github.com/drey-sampler/drey/internal/engine"
-	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -17,7 +16,7 @@ type Resident struct{ blocks *blocks }
 
 // Resident returns the holder's table, or nil unless a device can hold it whole.
 func (l *Holder) Resident() *Resident {
-	if l.blocks == nil || l.blocks.height() < shards.Rows(l.table) {
+	if l.blocks == nil || l.blocks.height() < l.blocks.rows {
 		return nil
 	}
 	return &Resident{l.blocks}

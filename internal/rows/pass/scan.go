@@ -31,8 +31,6 @@ func (l *Holder) sumShards(ctx context.Context, q *Query, into collector, progre
 	}
 	if l.blocks != nil && !q.Each {
 		if list, whole := l.leavesOf(q.List, l.blocks.level); whole { // a peer with another engine has other leaves
-			l.passMu.Lock()
-			defer l.passMu.Unlock()
 			return l.blocks.sum(ctx, q, list, into, progress)
 		}
 	}

@@ -30,15 +30,16 @@ type Result struct {
 // Run samples a model. events, which may be nil, receives the progress a few times a second and at the end, from one
 // goroutine at a time. When ctx is cancelled, chains stop within milliseconds, their draws are kept, and the error
 // wraps context.Cause(ctx). The Result is nil only if nothing was kept; otherwise the caller must close its Draws.
-func Run(ctx context.Context, cfg plan.Config, m modeldata.Model, events func(Progress)) (*Result, error) {
+func Run(ctx context.Context, cfg plan.Config, m modeldata.Model, events func(Progress)) (_ *Result, err error) {
 	if err := cfg.CheckTrajectory(); err != nil {
 		return nil, &plan.InputError{Err: err}
 	}
-	cfg, err := LearnTransport(ctx, cfg, m)
-	if err != nil {
+	if cfg, err = LearnTransport(ctx, cfg, m); err != nil {
 		return nil, err
 	}
-	cfg.Context = ctx
+	var table pass.Residence
+	defer func() { err = cmp.Or(err, table.Vacate()) }()
+	cfg.Context = table.Attach(ctx)
 	p, err := trace(cfg, m)
 	if err != nil {
 		return nil, err
@@ -50,6 +51,11 @@ func Run(ctx context.Context, cfg plan.Config, m modeldata.Model, events func(Pr
 	chosen()
 	if err != nil {
 		return nil, err
+	}
+	if p.Run.Surrogate == nil { // the chains have their own copy of the rows
+		if err := table.Vacate(); err != nil {
+			return nil, err
+		}
 	}
 	copying := time.Now()
 	run, copies, err := p.Describe()

@@ -51,6 +51,8 @@ type Config struct {
 	Rows shards.Table
 	// Pass sums over the rows. nil means this machine does. The caller closes it after the program.
 	Pass pass.Pass
+	// Residence, unless it is nil, has the rows that earlier stages of the run have left on its devices.
+	Residence *pass.Residence
 	// ReplicaMap runs the trajectories of ConcurrentReplicas. nil means this machine does. The caller closes it.
 	ReplicaMap taskpool.ParallelMap
 

@@ -69,7 +69,7 @@ func Compile(eng engine.Engine, b *bundle.Bundle, columns []dataset.Column, cfg 
 		}
 	}
 	if b.Surrogate != nil && p.pass == nil {
-		own, err := pass.NewPass(eng, b.Surrogate, columns, cfg.Rows, 0)
+		own, err := cfg.Residence.NewPass(eng, b.Surrogate, columns, cfg.Rows, 0)
 		if err != nil {
 			return nil, err
 		}

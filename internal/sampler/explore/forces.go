@@ -43,7 +43,7 @@ func (e *Explorer) forceError(m *transportmap.Map) (_ float64, err error) {
 		return 0, err
 	}
 	starts := slices.Collect(slices.Chunk(columns[0].Array().Float64s(), columns[0].Shape[1]))
-	rows, err := pass.NewPass(e.Engines.Main, run.Surrogate, run.Columns, table, e.hostThreads())
+	rows, err := pass.ResidenceOf(e.Given.Context).NewPass(e.Engines.Main, run.Surrogate, run.Columns, table, e.hostThreads())
 	if err != nil {
 		return 0, err
 	}

@@ -27,18 +27,22 @@ const (
 	maxForceError = 0.02
 
 	// A trajectory needs minF32Steps to repay its pass for the value. Derived: that costs two thirds of a gradient, and a
-	// force two fifths, so two steps save a quarter.
+	// force two fifths, so two steps save a quarter. A device repeats a row's arithmetic for each factor of a gradient, so there
+	// one step repays it.
 	minF32Steps = 2
 )
 
 // movesInStep reports whether the chains draw the length of their trajectories together. Only a map gives all the same step size.
 func (p *Plan) movesInStep() bool { return p.UsesMap && p.Form == SharedRows }
 
+// deviceHoldsRows reports whether shared rows would be summed on a device.
+func (p *Plan) deviceHoldsRows() bool { return p.Facts.HoldsRows || p.onDevice() }
+
 // suitsLanes reports whether rows in memory would be summed sooner by passes whose lanes are chains in step.
 func (p *Plan) suitsLanes() bool {
 	f := &p.Facts
 	isTall := f.Rows >= max(manyRows, minRowsPerParameter*f.Dimension)
-	hasLanes := !f.forXLA() || f.HoldsRows || p.onDevice()
+	hasLanes := !f.forXLA() || p.deviceHoldsRows()
 	return isTall && hasLanes && !f.CustomGradient && !f.Loops.Adaptive
 }
 
@@ -62,7 +66,7 @@ func (p *Plan) f32Steps() error {
 		return errors.New("the rows have 32 bits already")
 	case fit == nil || fit.Forces == nil:
 		return errors.New("no pilot has checked forces in 32 bits")
-	case fit.Steps < minF32Steps:
+	case fit.Steps < minF32Steps && !p.deviceHoldsRows():
 		return errors.New("a draw takes too few steps to repay a further pass for the Metropolis test")
 	case fit.Forces.Failure != nil:
 		return fit.Forces.Failure

@@ -11,6 +11,7 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/posterior/density"
 	"github.com/drey-sampler/drey/internal/posterior/structure"
+	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/settings"
@@ -108,7 +109,12 @@ func (b *builder) streamedPosterior() (*density.Density, error) {
 
 func (p *Sampler) posteriorOptions() density.Options {
 	c := &p.given
+	var later []pass.Order
+	if p.MayStepInF32() && (c.Kernel == plan.KernelAuto || c.Traits().FitsMap) {
+		later = []pass.Order{pass.Force, pass.Value}
+	}
 	return density.Options{
+		LaterOrders:  later,
 		Context:      c.Context,
 		Engine:       p.Engines.Main,
 		Threads:      cmp.Or(p.threads, c.Threads()),

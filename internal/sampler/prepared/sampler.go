@@ -16,6 +16,7 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/posterior/density"
+	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/explore"
 	"github.com/drey-sampler/drey/internal/sampler/initial"
@@ -245,6 +246,7 @@ func (p *Sampler) configureChains() (err error) {
 	if rows := p.Model.Rows.Kept(); rows != nil {
 		p.Chain.Rows = rows
 	}
+	p.Chain.Residence = pass.ResidenceOf(p.given.Context)
 	p.setBatch()
 	if p.Chain.InverseMass, err = initial.ParseInverseMass(p.Config.InverseMassMatrix, &p.Bundle.Manifest, p.Chain.Metric); err == nil {
 		err = modeldata.CheckSites(p.Config, p.Bundle.Manifest.Kept())
