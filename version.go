@@ -24,6 +24,8 @@ import (
 //go:embed internal/compiler/markov/*[^e]st.go internal/compiler/markov/*[^t].go
 //go:embed internal/compiler/meter/*[^t].go
 //go:embed internal/compiler/mixed/*[^t].go
+//go:embed internal/compiler/pieces/*[^s]t.go internal/compiler/pieces/*[^t].go
+//go:embed internal/compiler/prologue/*[^s]t.go internal/compiler/prologue/*[^t].go
 //go:embed internal/compiler/reduce/*[^s]t.go internal/compiler/reduce/*[^t].go
 //go:embed internal/compiler/scattermax/*[^t].go
 //go:embed internal/compiler/simplify/*[^s]t.go internal/compiler/simplify/*[^t].go

@@ -59,7 +59,7 @@ func TestDeviceRules(t *testing.T) {
 		t.Run(r.String(), func(t *testing.T) {
 			for _, p := range programsFor(t, "cuda", r.plan(t, 8)) { // only the engine distinguishes the two platforms
 				for _, platform := range devicePlatforms {
-					if line := forbidden[platform].FindString(p.module(t, platform)); line != "" {
+					if line := forbidden[platform].FindString(p.text(t, platform)); line != "" {
 						t.Errorf("%s for %s has %.200s", p.Name, platform, line)
 					}
 				}
@@ -80,7 +80,7 @@ func TestDeviceRules(t *testing.T) {
 // checkWaste checks that a GPU sorts only where the program itself does, and that no step rewrites the buffer of positions.
 func checkWaste(t *testing.T, p emitted) {
 	sorts := p.Body.Contains(tensor.OpSort) || p.Body.Contains(tensor.OpArgsort)
-	if !sorts && strings.Contains(p.module(t, "cuda"), "stablehlo.sort") {
+	if !sorts && strings.Contains(p.text(t, "cuda"), "stablehlo.sort") {
 		t.Errorf("%s for cuda sorts", p.Name)
 	}
 	if p.role() != samplerRole {

@@ -96,9 +96,12 @@ func TestGPULargeModels(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, p := range worker.programs {
-				module := p.module(t, "cuda")
-				if strings.Contains(module, "stablehlo.sort") {
+				prologue, module := p.modules(t, "cuda")
+				if strings.Contains(prologue+module, "stablehlo.sort") {
 					t.Errorf("%s sorts", p.Name)
+				}
+				if prologue != "" {
+					compileFor(t, target, prologue, false)
 				}
 				if p.role() != samplerRole {
 					compileFor(t, target, module, false)

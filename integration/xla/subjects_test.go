@@ -128,13 +128,28 @@ func (p emitted) role() string {
 	return name[strings.LastIndex(name, "_")+1:]
 }
 
-func (p emitted) module(t testing.TB, platform string) string {
+// modules returns the StableHLO of the program's prologue, which may be "", and of the rest.
+func (p emitted) modules(t testing.TB, platform string) (prologue, rest string) {
 	t.Helper()
-	text, err := xlaengine.Module(platform, p.Func, p.options)
+	prologue, rest, err := xlaengine.Modules(platform, p.Func, p.options)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return text
+	return prologue, rest
+}
+
+// module returns the StableHLO that runs in every call.
+func (p emitted) module(t testing.TB, platform string) string {
+	t.Helper()
+	_, rest := p.modules(t, platform)
+	return rest
+}
+
+// text returns all of the program's StableHLO.
+func (p emitted) text(t testing.TB, platform string) string {
+	t.Helper()
+	prologue, rest := p.modules(t, platform)
+	return prologue + rest
 }
 
 // collector is an engine that has the name of a device's, and only keeps the programs.

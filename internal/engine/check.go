@@ -8,7 +8,7 @@ import (
 )
 
 // CheckOptions returns an error where opt does not fit f: a donation whose parameter or result does not exist, stands in
-// another donation too, or differs in dtype or shape.
+// another donation too, or differs in dtype or shape; or a fixed parameter that does not exist or is donated.
 func CheckOptions(f *tensor.Func, opt Options) error {
 	in, out := map[int]bool{}, map[int]bool{}
 	for _, d := range opt.Donate {
@@ -23,6 +23,15 @@ func CheckOptions(f *tensor.Func, opt Options) error {
 			return fmt.Errorf("%s: parameter %s can not hold result %d, %s", f.Name, describe(d.In, p), d.Out, tensor.FormatShape(r.DType, r.Shape))
 		}
 		in[d.In], out[d.Out] = true, true
+	}
+	for _, i := range opt.Fixed {
+		if i < 0 || i >= len(f.In) {
+			return fmt.Errorf("%s: fixed parameter %d: the program has %d parameters", f.Name, i, len(f.In))
+		}
+		if in[i] {
+			return fmt.Errorf("%s: fixed parameter %s is donated, or listed twice", f.Name, describe(i, f.In[i]))
+		}
+		in[i] = true
 	}
 	return nil
 }

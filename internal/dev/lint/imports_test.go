@@ -179,8 +179,8 @@ var foreign = map[string][]string{
 // pure are the packages whose results depend on nothing but their arguments.
 var pure = []string{"internal/numeric/scalar", "internal/numeric/lanes", "pkg/tensor",
 	"internal/compiler/algebra", "internal/compiler/cost", "internal/compiler/enumerate", "internal/compiler/expand", "internal/compiler/grad", "internal/compiler/loops",
-	"internal/compiler/lower", "internal/compiler/markov", "internal/compiler/mixed", "internal/compiler/reduce", "internal/compiler/scattermax",
-	"internal/compiler/simplify", "internal/compiler/sliding", "internal/compiler/solver", "internal/compiler/subjects", "internal/compiler/tile",
+	"internal/compiler/lower", "internal/compiler/markov", "internal/compiler/mixed", "internal/compiler/pieces", "internal/compiler/prologue",
+	"internal/compiler/reduce", "internal/compiler/scattermax", "internal/compiler/simplify", "internal/compiler/sliding", "internal/compiler/solver", "internal/compiler/subjects", "internal/compiler/tile",
 	"internal/compiler/vmap", "internal/compiler/workload",
 	"pkg/rng", "pkg/ode", "pkg/dist", "pkg/dataset", "pkg/bundle", "pkg/model", "pkg/gp", "pkg/network", "pkg/kernels", "pkg/adapt", "internal/numeric/lbfgs", "internal/sampler/svi", "pkg/diag"}
 

@@ -4,12 +4,44 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/compiler/lower"
+	"github.com/drey-sampler/drey/internal/compiler/pieces"
+	"github.com/drey-sampler/drey/internal/compiler/prologue"
 	"github.com/drey-sampler/drey/internal/compiler/simplify"
+	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Lower returns the form of f that the engine of a platform (cpu, cuda or tpu) compiles. Every engine can run it, so
-// the forms for GPUs and TPUs can be tested without one.
+// Parts are the programs that an engine compiles for a Func, as prologue.Split describes them.
+type Parts struct {
+	Prologue *tensor.Func // nil if there is none
+	Rest     *tensor.Func
+}
+
+// LowerParts is Lower with a prologue for the fixed parameters of opt, and on a GPU with sums by pieces. A program that runs
+// seldom gets neither, since it would not repay their compilation.
+func LowerParts(platform string, f *tensor.Func, opt engine.Options) (parts Parts, err error) {
+	if len(opt.Fixed) == 0 || opt.Seldom {
+		parts.Rest, err = Lower(platform, f)
+		return parts, err
+	}
+	hasPieces := false
+	if platform == lower.CUDA {
+		if f, hasPieces, err = pieces.Rewrite(simplify.Exact(f), opt.Fixed); err != nil {
+			return parts, err
+		}
+	}
+	if f, err = Lower(platform, f); err == nil && hasPieces {
+		f, err = joinShortSums(f, opt.Fixed)
+	}
+	if err != nil {
+		return parts, err
+	}
+	parts.Prologue, parts.Rest, err = prologue.Split(f, opt.Fixed)
+	return parts, err
+}
+
+// Lower returns the form of f that the engine of a platform (cpu, cuda or tpu) compiles if no parameter is fixed. Every
+// engine can run it, so the forms for GPUs and TPUs can be tested without one.
 func Lower(platform string, f *tensor.Func) (*tensor.Func, error) {
 	f, changed, err := lower.For(platform, f)
 	if err != nil {

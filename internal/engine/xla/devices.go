@@ -3,6 +3,7 @@
 package xla
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -99,7 +100,7 @@ func (d *devices) give(device int, bytes int64) {
 // Devices implements engine.Accelerator.
 func (e *Engine) Devices() engine.Devices { return e.devices.Devices }
 
-// SessionBytes implements engine.Sized with the compiler's plan for the parameters, results and temporaries. It is 0 if
+// SessionBytes implements engine.Sized with the compiler's plan for the parameters, stored values, results and temporaries. It is 0 if
 // the plugin does not report one. On a GPU the temporaries, which are one allocation, count as the region that they take.
 func (x *executable) SessionBytes() int64 {
 	if x.devices.grows {
@@ -120,12 +121,15 @@ func (x *executable) NewSessionOn(device int) (engine.Session, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: session: %w", x.f.Name, err)
 	}
-	c, err := x.program.NewCallOn(device, x.f.In, x.f.Out, x.donate, x.meters.of[device].moved)
+	s := &session{f: x.f, x: x, device: device}
+	if s.call, err = x.program.NewCallOn(device, x.in, x.out, x.donate, x.meters.of[device].moved); err == nil {
+		s.prologue, err = x.prologue.newCall(device)
+	}
 	if err != nil {
 		x.devices.give(device, x.residentBytes())
 		return nil, fmt.Errorf("%s: session: %w", x.f.Name, err)
 	}
-	return &session{f: x.f, call: c, x: x, device: device}, nil
+	return s, nil
 }
 
 // Run executes the program and waits for it.
@@ -137,6 +141,9 @@ func (s *session) Run() error {
 	meter := s.x.meters.of[s.device]
 	meter.begin()
 	defer meter.end()
+	if err := s.prologue.refresh(s.call, len(s.f.In)); err != nil {
+		return s.explain("run", err)
+	}
 	return s.explain("run", s.call.Run())
 }
 
@@ -146,5 +153,5 @@ func (s *session) Close() error {
 		s.closed = true
 		s.x.devices.give(s.device, s.x.residentBytes())
 	}
-	return s.explain("close", s.call.Destroy())
+	return s.explain("close", errors.Join(s.call.Destroy(), s.prologue.destroy()))
 }

@@ -3,6 +3,7 @@
 package xla
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"path/filepath"
@@ -15,6 +16,7 @@ import (
 	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/internal/engine/xla/internal/pjrt"
 	"github.com/drey-sampler/drey/internal/engine/xla/plugin"
+	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -130,15 +132,43 @@ func (e *Engine) Compile(f *tensor.Func, opt engine.Options) (engine.Executable,
 	if err := engine.CheckOptions(f, opt); err != nil {
 		return nil, err
 	}
-	lowered, err := Lower(e.platform, f)
+	if e.devices.Count == 0 { // stored values would take the host's memory
+		opt.Fixed = nil
+	}
+	parts, err := LowerParts(e.platform, f, opt)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", f.Name, err)
 	}
+	x := &executable{f: f, donate: slices.Clone(opt.Donate), devices: e.devices, meters: e.meters}
+	tasks := []func() error{func() error { return e.compilePart(&x.compiledPart, parts.Rest, opt) }}
+	if parts.Prologue != nil {
+		x.prologue = &compiledPrologue{params: slices.Clone(opt.Fixed)}
+		tasks = append(tasks, func() error { return e.compilePart(&x.prologue.compiledPart, parts.Prologue, engine.Options{}) })
+	}
+	if err := concurrent.For(len(tasks), len(tasks), func(_, i int) error { return tasks[i]() }); err != nil {
+		return nil, errors.Join(fmt.Errorf("%s: %w", f.Name, err), x.Close())
+	}
+	if x.prologue != nil { // its parameters and results count among the rest's parameters, and the two never run at once
+		x.memory.Temporary = max(x.memory.Temporary, x.prologue.memory.Temporary)
+	}
+	return x, nil
+}
+
+// compiledPart is one program of XLA's.
+type compiledPart struct {
+	program *pjrt.Executable
+	in, out []tensor.Param
+	memory  pjrt.Memory
+}
+
+// compilePart compiles a lowered program into part.
+func (e *Engine) compilePart(part *compiledPart, lowered *tensor.Func, opt engine.Options) (err error) {
+	part.in, part.out = lowered.In, lowered.Out
 	var special []pjrt.Option
 	whole := false
 	if e.platform == lower.CPU {
 		if lowered, err = withLoops(lowered); err != nil {
-			return nil, fmt.Errorf("%s: %w", f.Name, err)
+			return err
 		}
 		whole = isWhole(lowered)
 		special = cpuOptions(lowered, opt, whole)
@@ -146,14 +176,21 @@ func (e *Engine) Compile(f *tensor.Func, opt engine.Options) (engine.Executable,
 	options := append(compilerOptions(e.platform, e.info.Plugin), special...)
 	module, err := moduleFor(e.platform, lowered, opt, whole)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", f.Name, err)
+		return err
 	}
-	x := &executable{f: f, donate: slices.Clone(opt.Donate), devices: e.devices, meters: e.meters}
-	if x.program, err = e.programWithGraphs(module, options); err != nil {
-		return nil, fmt.Errorf("%s: %w", f.Name, locate(err, module))
+	if part.program, err = e.programWithGraphs(module, options); err != nil {
+		return locate(err, module)
 	}
-	x.memory, _ = x.program.Memory() // zero if the plugin has no statistics, which callers take as unknown
-	return x, nil
+	part.memory, _ = part.program.Memory() // zero if the plugin has no statistics, which callers take as unknown
+	return nil
+}
+
+// destroy frees the program, if it was compiled.
+func (p *compiledPart) destroy() error {
+	if p.program == nil {
+		return nil
+	}
+	return p.program.Destroy()
 }
 
 // program returns the compiled module, from the cache where it has it.
@@ -177,23 +214,29 @@ func (e *Engine) program(module string, options []byte) (*pjrt.Executable, error
 }
 
 type executable struct {
-	f       *tensor.Func
-	donate  []engine.Donation
-	program *pjrt.Executable
-	memory  pjrt.Memory
-	devices *devices
-	meters  *meters
+	compiledPart
+	prologue *compiledPrologue // nil if there is none
+	f        *tensor.Func
+	donate   []engine.Donation
+	devices  *devices
+	meters   *meters
 }
 
 // Close frees the program on the device.
-func (x *executable) Close() error { return x.program.Destroy() }
+func (x *executable) Close() error {
+	if x.prologue == nil {
+		return x.destroy()
+	}
+	return errors.Join(x.destroy(), x.prologue.destroy())
+}
 
 type session struct {
-	f      *tensor.Func
-	call   *pjrt.Call
-	x      *executable
-	device int
-	closed bool
+	f        *tensor.Func
+	call     *pjrt.Call
+	prologue *prologueCall // nil if there is none
+	x        *executable
+	device   int
+	closed   bool
 }
 
 var _ engine.Keeper = (*session)(nil)
@@ -203,6 +246,7 @@ func (s *session) Put(param int, data []byte) error {
 	if err := engine.CheckPut(s.f, param, len(data)); err != nil {
 		return err
 	}
+	s.prologue.changed(param)
 	return s.explain("put", s.call.Put(param, data))
 }
 
@@ -256,6 +300,7 @@ func (s *session) Borrow(param int, lent any) error {
 	if err := engine.CheckPut(s.f, param, engine.SizeOf(l.from.f.Out[l.result])); err != nil {
 		return err
 	}
+	s.prologue.changed(param)
 	return s.explain("borrow", s.call.Borrow(param, l.from.call, l.result))
 }
 

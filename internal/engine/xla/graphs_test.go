@@ -32,7 +32,7 @@ func TestGraphFallback(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	text, err := Module("tpu", f, engine.Options{}) // which also shows that XLA reads the TPU's barriers
+	_, text, err := Modules("tpu", f, engine.Options{}) // which also shows that XLA reads the TPU's barriers
 	if err != nil || !strings.Contains(text, "optimization_barrier") {
 		t.Fatalf("%v: %s", err, text)
 	}

@@ -17,13 +17,18 @@ import (
 // mainHead begins the function that XLA runs, as stablehlo.Print writes it.
 const mainHead = "  func.func public @main("
 
-// Module returns the StableHLO that the engine of a GPU or TPU platform (cuda or tpu) compiles for f.
-func Module(platform string, f *tensor.Func, opt engine.Options) (string, error) {
-	lowered, err := Lower(platform, f)
-	if err != nil {
-		return "", err
+// Modules returns the StableHLO that the engine of a GPU or TPU platform (cuda or tpu) compiles for the Parts of f. The
+// prologue is "" if there is none.
+func Modules(platform string, f *tensor.Func, opt engine.Options) (prologue, rest string, err error) {
+	parts, err := LowerParts(platform, f, opt)
+	if err == nil && parts.Prologue != nil {
+		prologue, err = moduleFor(platform, parts.Prologue, engine.Options{}, false)
 	}
-	return moduleFor(platform, lowered, opt, false)
+	if err != nil {
+		return "", "", err
+	}
+	rest, err = moduleFor(platform, parts.Rest, opt, false)
+	return prologue, rest, err
 }
 
 // moduleFor is module, with the guards that a platform supports.

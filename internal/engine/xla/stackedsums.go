@@ -14,7 +14,7 @@ const leastStacked = 32
 // seldom fuses them, and a step of NUTS has some twenty inner products. It reorders the instructions of f.
 func stackSums(f *tensor.Func) (*tensor.Func, error) {
 	groups := map[*tensor.Node]*sumGroup{}
-	groupSums(f.Body, groups)
+	stackable.group(f.Body, groups)
 	return tensor.TraceLike(f, func(args []tensor.Value) []tensor.Value {
 		env := tensor.Env{}
 		return tensor.CopyRegion(f.Body, env, args, func(n *tensor.Node, _ []tensor.Value) ([]tensor.Value, bool) {
@@ -59,22 +59,34 @@ func (g *sumGroup) result(i int) tensor.Value {
 // mostStacked bounds the sums of a group, since each element of the stack may compute all their operands.
 const mostStacked = 8
 
-func isStackable(n *tensor.Node) bool {
-	return n.Op == tensor.OpReduceSum && n.Attr.Axis2 == n.Attr.Axis+1 &&
-		n.In[0].Dim(n.Attr.Axis) >= leastStacked && n.In[0].Size() <= mostSelected
+// sumClass is sums that can share a kernel if they are independent and of one kind.
+type sumClass struct {
+	has  func(n *tensor.Node) bool
+	kind func(n *tensor.Node) string
+	most int // in a group
 }
 
-// groupSums groups the sums of r and of its inner regions by shape and by depth. Sums of equal depth are independent. It
+// stackable is the sums of stackSums.
+var stackable = sumClass{
+	has: func(n *tensor.Node) bool {
+		return n.Op == tensor.OpReduceSum && n.Attr.Axis2 == n.Attr.Axis+1 &&
+			n.In[0].Dim(n.Attr.Axis) >= leastStacked && n.In[0].Size() <= mostSelected
+	},
+	kind: func(n *tensor.Node) string { return fmt.Sprint(n.In[0], n.Attr.Axis) },
+	most: mostStacked,
+}
+
+// group groups the sums of r and of its inner regions by kind and by depth. Sums of equal depth are independent. It
 // sorts the instructions by depth, so that all operands of a group precede its first sum.
-func groupSums(r *tensor.Region, groups map[*tensor.Node]*sumGroup) {
-	depth, byKind := sumDepths(r, postponed(r, sumDepths(r, nil))), map[string]*sumGroup{}
+func (c sumClass) group(r *tensor.Region, groups map[*tensor.Node]*sumGroup) {
+	depth, byKind := c.depths(r, c.postponed(r, c.depths(r, nil))), map[string]*sumGroup{}
 	for _, n := range r.Nodes {
 		for _, inner := range n.Regions {
-			groupSums(inner, groups)
+			c.group(inner, groups)
 		}
-		if isStackable(n) {
-			kind := fmt.Sprint(depth[n], shapeOfSum(n))
-			if byKind[kind] == nil || len(byKind[kind].sums) == mostStacked {
+		if c.has(n) {
+			kind := fmt.Sprint(depth[n], c.kind(n))
+			if byKind[kind] == nil || len(byKind[kind].sums) == c.most {
 				byKind[kind] = &sumGroup{}
 			}
 			groups[n] = byKind[kind]
@@ -90,8 +102,6 @@ func groupSums(r *tensor.Region, groups map[*tensor.Node]*sumGroup) {
 	slices.SortStableFunc(r.Nodes, func(a, b *tensor.Node) int { return rank(a) - rank(b) })
 }
 
-func shapeOfSum(n *tensor.Node) string { return fmt.Sprint(n.In[0], n.Attr.Axis) }
-
 // dependencies returns the operands of n, and the values that its regions capture.
 func dependencies(n *tensor.Node) []tensor.Value {
 	all := n.In
@@ -101,37 +111,37 @@ func dependencies(n *tensor.Node) []tensor.Value {
 	return all
 }
 
-// sumDepths returns for each instruction the largest number of sums on a path to it, or its depth in least if that is more.
-func sumDepths(r *tensor.Region, least map[*tensor.Node]int) map[*tensor.Node]int {
+// depths returns for each instruction the largest number of sums on a path to it, or its depth in least if that is more.
+func (c sumClass) depths(r *tensor.Region, least map[*tensor.Node]int) map[*tensor.Node]int {
 	depth := map[*tensor.Node]int{}
 	for _, n := range r.Nodes {
 		for _, v := range dependencies(n) {
 			depth[n] = max(depth[n], depth[v.Node()])
 		}
-		if isStackable(n) {
+		if c.has(n) {
 			depth[n] = max(depth[n]+1, least[n])
 		}
 	}
 	return depth
 }
 
-// postponed returns a depth for each sum that no other sum depends on: that of the last sum of its shape, whose kernel
+// postponed returns a depth for each sum that no other sum depends on: that of the last sum of its kind, whose kernel
 // it can share. The initial kinetic energy is one.
-func postponed(r *tensor.Region, depth map[*tensor.Node]int) map[*tensor.Node]int {
+func (c sumClass) postponed(r *tensor.Region, depth map[*tensor.Node]int) map[*tensor.Node]int {
 	needed, last, out := map[*tensor.Node]bool{}, map[string]int{}, map[*tensor.Node]int{}
 	for _, n := range slices.Backward(r.Nodes) {
-		if isStackable(n) {
-			last[shapeOfSum(n)] = max(last[shapeOfSum(n)], depth[n])
+		if c.has(n) {
+			last[c.kind(n)] = max(last[c.kind(n)], depth[n])
 		}
-		if needed[n] || isStackable(n) {
+		if needed[n] || c.has(n) {
 			for _, v := range dependencies(n) {
 				needed[v.Node()] = true
 			}
 		}
 	}
 	for _, n := range r.Nodes {
-		if isStackable(n) && !needed[n] {
-			out[n] = last[shapeOfSum(n)]
+		if c.has(n) && !needed[n] {
+			out[n] = last[c.kind(n)]
 		}
 	}
 	return out

@@ -65,7 +65,7 @@ func describeGPU(library []byte, gpu string) (description []byte, memory int64, 
 	return bytes.Clone(description), memory, err
 }
 
-// Compile compiles a StableHLO module, such as one from Module, and returns the bytes of device memory that a call
+// Compile compiles a StableHLO module, such as one from Modules, and returns the bytes of device memory that a call
 // needs. XLA writes its dump to the directory dump. The options are the engine's, or XLA's defaults if plain is true,
 // except that matrix products are not autotuned, which needs a device.
 func (t *Target) Compile(module, dump string, plain bool) (int64, error) {

@@ -25,8 +25,10 @@ func Built() error { return errLeftOut }
 // Open returns the error of Built.
 func Open(string, Config) (engine.Engine, error) { return nil, errLeftOut }
 
-// Module returns the error of Built.
-func Module(string, *tensor.Func, engine.Options) (string, error) { return "", errLeftOut }
+// Modules returns the error of Built.
+func Modules(string, *tensor.Func, engine.Options) (prologue, rest string, err error) {
+	return "", "", errLeftOut
+}
 
 // Target is not available in this build.
 type Target struct{ Memory int64 }

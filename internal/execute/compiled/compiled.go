@@ -7,6 +7,7 @@ package compiled
 
 import (
 	"errors"
+	"slices"
 
 	"github.com/drey-sampler/drey/internal/compiler/simplify"
 	"github.com/drey-sampler/drey/internal/engine"
@@ -28,13 +29,17 @@ type Func struct {
 // Rewrite transforms a program after its unused columns have been dropped. It must keep the parameters in their order.
 type Rewrite func(*tensor.Func) (*tensor.Func, error)
 
-// Compile simplifies and compiles f, whose last len(data) parameters are data columns. The other parameters keep their
-// indices. rewrite may be nil. The result aliases the columns of data.
+// Compile simplifies and compiles f, whose last len(data) parameters are data columns, which it adds to opt.Fixed. The
+// other parameters keep their indices. rewrite may be nil. The result aliases the columns of data.
 func Compile(eng engine.Engine, f *tensor.Func, data [][]byte, opt engine.Options, rewrite Rewrite) (*Func, error) {
 	c := &Func{in: f.In, out: f.Out, first: len(f.In) - len(data)}
 	f, kept := simplify.Used(f, c.first)
 	for _, param := range kept {
 		c.used, c.data = append(c.used, param-c.first), append(c.data, data[param-c.first])
+	}
+	opt.Fixed = slices.Clone(opt.Fixed)
+	for i := range kept {
+		opt.Fixed = append(opt.Fixed, c.first+i)
 	}
 	var err error
 	if rewrite != nil {

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/compiler/lower"
 	"github.com/drey-sampler/drey/internal/compiler/scattermax"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -79,6 +80,10 @@ func (w *writer) scan(n *tensor.Node) {
 func (w *writer) call(n *tensor.Node) {
 	if scattermax.Is(n) {
 		w.scatter(n)
+		return
+	}
+	if axis, ok := lower.AxisOfJointSums(n); ok {
+		w.jointSums(n, axis)
 		return
 	}
 	attrs := "name = " + quote(n.Attr.Name)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -69,6 +70,28 @@ func (w *writer) reduction(n *tensor.Node) {
 	w.line(`%s = "stablehlo.reduce"(%s, %s) <{dimensions = %s}> ({`, w.define(n.Results()[0]), in, init, i64Array(axes))
 	w.fold(reducers[n.Op], t)
 	w.line("})%s : (%s, %s) -> %s", attr, typeOf(x), t, typeText(n.DType, n.Shape))
+}
+
+// jointSums prints a call of lower.JointSums as one reduction of all its operands.
+func (w *writer) jointSums(n *tensor.Node, axis int) {
+	var zeros, types, left, right, sums []string
+	for _, x := range n.In {
+		zeros, types = append(zeros, w.auxiliary(x.DType(), 0)), append(types, typeText(x.DType(), nil))
+		left, right, sums = append(left, w.fresh()), append(right, w.fresh()), append(sums, w.fresh())
+	}
+	list := func(items []string) string { return strings.Join(items, ", ") }
+	in := w.operands(n.In)
+	w.line(`%s"stablehlo.reduce"(%s, %s) <{dimensions = array<i64: %d>}> ({`, w.defineAll(n), in, list(zeros), axis)
+	params := slices.Concat(left, right)
+	for i := range params {
+		params[i] += ": " + types[i%len(types)]
+	}
+	w.line("^bb0(%s):", list(params))
+	for i, t := range types {
+		w.line("  %s = stablehlo.add %s, %s : %s", sums[i], left[i], right[i], t)
+	}
+	w.line("  stablehlo.return %s : %s", list(sums), list(types))
+	w.line("}) : (%s, %s) -> (%s)", typesOf(n.In), list(types), typesOf(n.Results()))
 }
 
 // fold prints a block that applies an operation to its two arguments, scalars of type t.

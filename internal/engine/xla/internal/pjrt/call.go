@@ -143,6 +143,19 @@ func (k *Call) Borrow(input int, from *Call, output int) error {
 	return k.setInput(input, from.aside[output], true)
 }
 
+// BorrowInput makes another call's input an input of k too, until that call changes it. Neither may be donated.
+func (k *Call) BorrowInput(input int, from *Call, theirs int) error {
+	if err := from.fill(theirs); err != nil {
+		return err
+	}
+	return k.setInput(input, from.inputs[theirs], true)
+}
+
+// BorrowOutput makes an output of another call's last Run an input, until that call runs again. Neither may be donated.
+func (k *Call) BorrowOutput(input int, from *Call, output int) error {
+	return k.setInput(input, from.outputs[output], true)
+}
+
 // setInput gives an input another buffer, and frees the old one unless it was borrowed.
 func (k *Call) setInput(input int, buffer uintptr, borrowed bool) error {
 	if k.borrowed[input] {
