@@ -101,10 +101,13 @@ func rowByRow(base tensor.Value, next func(j, rows, row tensor.Value) tensor.Val
 }
 
 // at returns x at index i of an axis, which has length 1 then.
-func at(x tensor.Value, axis int, i tensor.Value) tensor.Value {
+func at(x tensor.Value, axis int, i tensor.Value) tensor.Value { return span(x, axis, i, 1) }
+
+// span returns so many indices of an axis, from first on.
+func span(x tensor.Value, axis int, first tensor.Value, length int) tensor.Value {
 	sizes := slices.Clone(x.Shape())
-	sizes[x.Rank()+axis] = 1
-	return x.DynamicSlice(starts(x, axis, i), sizes...)
+	sizes[x.Rank()+axis] = length
+	return x.DynamicSlice(starts(x, axis, first), sizes...)
 }
 
 // starts are those of a slice from index i of an axis on.
@@ -185,13 +188,16 @@ func triangularSolve(a, b tensor.Value, lower, transpose bool) tensor.Value {
 }
 
 // CholeskyVJP is the adjoint of a Cholesky factor l, with ct its cotangent, as tensor.Value.CholeskyVJP has it, where solve returns X with
-// lᵀ·X = b. With Φ the lower triangle whose diagonal is halved it is S = L⁻ᵀ Φ(Lᵀ C) L⁻¹ and then S + Sᵀ with the diagonal of S (Murray
-// 2016, arXiv 1602.07527, equation 9).
+// lᵀ·X = b. With Φ the lower triangle whose diagonal is halved and P = Φ(Lᵀ C), it is Φ(L⁻ᵀ (P + Pᵀ) L⁻¹) (Murray 2016, arXiv
+// 1602.07527, equation 10).
+//
+// For an ill-conditioned matrix, L⁻ᵀ P L⁻¹ can be far larger than its symmetric part, so P is made symmetric before the solves. Their
+// result is averaged with its transpose, since its errors cancel in a gradient only if both triangles count.
 func CholeskyVJP(l, ct tensor.Value, solve func(b tensor.Value) tensor.Value) tensor.Value {
-	half := func(x tensor.Value) tensor.Value { return x.Tril(0).Add(x.Tril(-1)).Mul(0.5) }
-	s := solve(half(transposed(l.Tril(0)).MatMul(ct.Tril(0))))
-	s = transposed(solve(transposed(s)))
-	return half(s.Add(transposed(s)))
+	p := transposed(l.Tril(0)).MatMul(ct.Tril(0))
+	s := solve(transposed(solve(p.Tril(0).Add(transposed(p.Tril(-1))))))
+	s = s.Add(transposed(s))
+	return s.Tril(0).Add(s.Tril(-1)).Mul(0.25)
 }
 
 // factorised is the form of an instruction of linear algebra.

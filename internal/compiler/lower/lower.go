@@ -20,8 +20,11 @@
 // # Linear algebra
 //
 // XLA computes a Cholesky factor by a loop that makes the whole matrix anew for each column: on a CPU 80 ms for 100 × 100 numbers, some
-// hundred times what it takes, and on a GPU a cuBLAS call per column. Its triangular solve cannot be part of a CUDA graph. Factors, their adjoints and triangular systems become products of blocks; a loop from row to row makes a
-// block of a factor's columns, and the inverses of a triangle's blocks on the diagonal.
+// hundred times what it takes, and on a GPU a cuBLAS call per column. Its triangular solve cannot be part of a CUDA graph.
+//
+// On a CPU, factors, their adjoints and triangular systems become products of blocks; a loop from row to row makes a block of a
+// factor's columns, and the inverses of a triangle's blocks on the diagonal (cholesky.go). A GPU or TPU computes a factor by
+// panels of rows, together with its inverse (panels.go), which its solves and its adjoint then share (inverses.go).
 //
 // # Long sums without f64
 //
@@ -45,7 +48,7 @@ const (
 // For returns a Func with the parameters, results and meaning of f for a platform, and whether it differs from f, for
 // simplify.Exact to move what it can out of loops. A platform that it does not know gets f.
 func For(platform string, f *tensor.Func) (*tensor.Func, bool, error) {
-	l := &lowering{platform: platform, known: map[*tensor.Node]bool{}}
+	l := &lowering{platform: platform, known: map[*tensor.Node]bool{}, inverses: inverses{}}
 	for _, p := range f.Body.Params {
 		l.known[p.Node()] = true
 	}
@@ -60,13 +63,21 @@ func For(platform string, f *tensor.Func) (*tensor.Func, bool, error) {
 type lowering struct {
 	platform string
 	known    map[*tensor.Node]bool // whether an instruction depends on nothing but the Func's parameters
+	inverses inverses
 	changed  bool
 }
 
 func (l *lowering) rule(n *tensor.Node, in []tensor.Value) ([]tensor.Value, bool) {
 	var out tensor.Value
+	l.inverses.follow(n)
 	switch n.Op {
 	case tensor.OpScatterAdd:
+		if l.platform == CUDA {
+			if static := withStaticIndex(n, in); static != nil {
+				out = tensor.Emit(n.Op, n.Attr, static...)
+				break
+			}
+		}
 		out = l.scatterAdd(n, in)
 	case tensor.OpScatter:
 		if l.platform == CUDA && in[1].Dim(0) > 1 && in[0].Size() > 0 && in[0].Size() <= math.MaxInt32 {
@@ -77,8 +88,12 @@ func (l *lowering) rule(n *tensor.Node, in []tensor.Value) ([]tensor.Value, bool
 			out = compensatedSum(n, in[0])
 		}
 	case tensor.OpCholesky, tensor.OpCholeskyVJP, tensor.OpTriangularSolve:
-		if (l.platform == CPU || l.platform == CUDA || l.platform == TPU) && tensor.NumElements(in[0].Shape()) > 0 {
+		switch {
+		case in[0].Size() == 0:
+		case l.platform == CPU:
 			out = factorised(n, in)
+		case l.platform == CUDA || l.platform == TPU:
+			out = l.inverses.form(n, in)
 		}
 	}
 	if !out.IsValid() {

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/compiler/cost"
+	"github.com/drey-sampler/drey/internal/compiler/lower"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -35,8 +36,10 @@ func Of(r *tensor.Region, iterations float64) (e Estimate) {
 			e.Kernels += float64(i.Executions * float64(i.Attr.Length))
 		case i.Op == tensor.OpWhile:
 			e.Kernels += float64(i.Executions * iterations)
-		case i.Op == tensor.OpCholesky || i.Op == tensor.OpCholeskyVJP: // each column waits for the previous one
-			e.addKernels(r, i, order(i.Node))
+		case i.Op == tensor.OpCholesky:
+			e.addKernels(r, i, lower.CholeskyKernels(order(i.Node)))
+		case i.Op == tensor.OpCholeskyVJP:
+			e.addKernels(r, i, lower.AdjointKernels)
 		case i.Op.IsReduction() || slices.Contains(unfused, i.Op):
 			e.addKernels(r, i, 1)
 		}

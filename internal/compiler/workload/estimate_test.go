@@ -103,7 +103,8 @@ func TestKernelsAndBytes(t *testing.T) {
 		"while": {func(b, _ tensor.Value) tensor.Value {
 			return tensor.While(b, func(v tensor.Value) tensor.Value { return v.Sum().Lt(1) }, shrink)
 		}, 3 * 3, 3 * 2 * 8 * 6, 0},
-		"factor": {func(b, _ tensor.Value) tensor.Value { return b.BroadcastTo(5, 5).Cholesky() }, 5, 8 * (5 + 25), 0},
+		"factor":           {func(b, _ tensor.Value) tensor.Value { return b.BroadcastTo(5, 5).Cholesky() }, 1, 8 * (5 + 25), 0},
+		"factor by panels": {func(b, _ tensor.Value) tensor.Value { return b.BroadcastTo(8, 5, 8, 5).Reshape(40, 40).Cholesky() }, 5 * 4, 8 * (5 + 1600), 0},
 	} {
 		f, err := tensor.Trace("f", tensor.F64, in, func(v []tensor.Value) []tensor.Value { return []tensor.Value{c.f(v[0], v[1])} })
 		if err != nil {
