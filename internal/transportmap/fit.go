@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"github.com/drey-sampler/drey/internal/engine"
+	"github.com/drey-sampler/drey/internal/posterior/density"
 	"github.com/drey-sampler/drey/internal/transportmap/pilot"
 )
 
@@ -57,6 +58,8 @@ type Options struct {
 	Thorough bool
 	// Engine evaluates a block map. The caller may have put it under a watchdog; nil for the host's.
 	Engine engine.Engine
+	// Device evaluates the model's own density instead, if it is that of the fit. It may be nil.
+	Device *density.Device
 	// Threads is the most that may evaluate it at once. No result depends on it.
 	Threads int
 	// Accept, if not nil, may refuse a map that has passed its checks.

@@ -16,6 +16,7 @@ type Estimate struct {
 	Seconds   float64 // its operations, as an upper bound on their time on wasm
 	Algebra   float64 // the part of Seconds that is spent on small matrices, outside loops of unknown length
 	Iteration float64 // the part that one iteration of each such loop takes
+	Products  float64 // the part outside such loops that is spent on products, and on factorising and solving with large matrices
 
 	// Kernels are those that a device launches one after another, if it fuses all elementwise operations and views into them.
 	Kernels float64
@@ -27,6 +28,8 @@ type Estimate struct {
 func Of(r *tensor.Region, iterations float64) (e Estimate) {
 	isSmallAlgebra := func(i Instruction) bool { return isAlgebra(i.Op) && order(i.Node) <= smallMatrix }
 	e.Algebra = FixedSeconds.Sum(r.Nodes, isSmallAlgebra)
+	isProduct := func(i Instruction) bool { return i.Op == tensor.OpDot || (isAlgebra(i.Op) && !isSmallAlgebra(i)) }
+	e.Products = FixedSeconds.Sum(r.Nodes, isProduct)
 	e.Iteration = IterationSeconds.Sum(r.Nodes, func(i Instruction) bool { return i.InWhile })
 	e.Seconds = FixedSeconds.Of(r.Nodes...) + float64(iterations*e.Iteration)
 	everything := &Assumptions{plain: 1, iterations: always(iterations)}

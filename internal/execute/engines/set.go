@@ -23,7 +23,8 @@ const (
 	Predict              // predictive draws
 )
 
-// onMain has the stages that follow the chains to their engine. The others stay on the host.
+// onMain has the stages that follow the chains to their engine. The others stay on the host, although Modes, MapFit and Checks
+// leave a costly density to a device: see plan.ExploresOnDevice.
 var onMain = map[Stage]bool{Predict: true}
 
 // For returns the engine of a stage.

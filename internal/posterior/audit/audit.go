@@ -56,6 +56,8 @@ type Options struct {
 	Sites []store.Site
 	// Engine evaluates the density. It is wasm, which the caller may have put under a watchdog; nil for plain wasm.
 	Engine engine.Engine
+	// Device evaluates the density of all rows instead, unless it is nil.
+	Device *density.Device
 	// Threads is the most that may evaluate it at once. No result depends on it.
 	Threads int
 }
@@ -160,7 +162,7 @@ func (a *Audit) newSearch(run *bundle.Reduced, budget Budget) {
 }
 
 func (a *Audit) open(run *bundle.Reduced) (*marginal.Density, error) {
-	d, err := marginal.Open(a.ctx, a.options.Engine, run, a.target.Structure)
+	d, err := marginal.OpenWith(a.ctx, a.options.Engine, a.options.Device, run, a.target.Structure)
 	if err != nil {
 		return nil, err
 	}

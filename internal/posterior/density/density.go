@@ -2,7 +2,8 @@
 // the model's own unconstrained space, whatever the chains evaluate.
 //
 // [Promote] converts a model of lower precision. [InMemory] and [OfTable] add a subsample of many rows, on which a
-// search is cheap. [Values], [Gradient] and [Optimiser] compile a density, to evaluate or maximise it.
+// search is cheap. [Values], [Gradient] and [Optimiser] compile a density, to evaluate or maximise it. A [Device] evaluates
+// a costly one at many positions in each call.
 package density
 
 import (
@@ -31,6 +32,8 @@ type Density struct {
 	Tall *Tall
 	// Rows is nil unless there are many, and the density can be cut at their sum.
 	Rows func() (*Rows, error)
+	// Device evaluates Run on a GPU or TPU. It is nil unless that pays. Whoever uses it closes it.
+	Device *Device
 
 	pass *allRows // of Tall and Rows; nil if there is none
 }

@@ -46,7 +46,7 @@ func callAt(program *compiled.Session, position []float64) ([]*tensor.Array, err
 // Values evaluates a log density without its gradient. It is not safe for concurrent use. After an error, which Close
 // returns, the density is 0 everywhere.
 type Values struct {
-	// Program is nil if AtEach makes one pass over the rows for all its positions.
+	// Program is nil if AtEach makes one pass over the rows, or shares the calls to a device, for all its positions.
 	Program *tensor.Func
 
 	at    func(xs [][]float64) ([]float64, error)

@@ -12,6 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/numeric/vec"
+	"github.com/drey-sampler/drey/internal/posterior/density"
 	"github.com/drey-sampler/drey/internal/posterior/structure"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/pkg/bundle"
@@ -36,6 +37,7 @@ type evaluation struct {
 type Density struct {
 	ctx      context.Context
 	engine   engine.Engine
+	device   *density.Device // evaluates the model's own density for the programs; nil if they contain it
 	Full     *compiled.Session
 	detached *compiled.Session // see structure.Structure.Detached; nil if there is none
 	pass     Pass              // replaces Full, unless it is nil
@@ -52,12 +54,13 @@ type Density struct {
 
 // Open compiles a model.
 func Open(ctx context.Context, eng engine.Engine, run *bundle.Reduced, s *structure.Structure) (*Density, error) {
-	d := &Density{ctx: ctx, engine: cmp.Or(eng, engines.Host()), Limit: MaxGradients, Budget: math.MaxInt, programs: &programs{}}
-	f, err := inCoordinates(run, s.Coordinates, nil)
-	if err != nil {
-		return nil, err
-	}
-	if d.Full, err = d.compile(f, run.Columns); err == nil && s.Detached != nil {
+	return OpenWith(ctx, eng, nil, run, s)
+}
+
+// OpenWith is Open, but leaves the model's own density to a device, if that evaluates run. device may be nil.
+func OpenWith(ctx context.Context, eng engine.Engine, device *density.Device, run *bundle.Reduced, s *structure.Structure) (_ *Density, err error) {
+	d := &Density{ctx: ctx, engine: cmp.Or(eng, engines.Host()), device: device.For(run), Limit: MaxGradients, Budget: math.MaxInt, programs: &programs{}}
+	if d.Full, err = d.openInCoordinates(run, s.Coordinates, nil); err == nil && s.Detached != nil {
 		d.detached = d.OpenHoisted(s.Detached, run.Columns)
 		err = d.Err
 	}
@@ -81,10 +84,8 @@ type standardisation struct {
 // Change compiles the model in other coordinates. Closing d frees the result.
 func (d *Density) Change(run *bundle.Reduced, coordinates *tensor.Func, columns []dataset.Column) (*standardisation, error) {
 	s := &standardisation{Coordinates: coordinates, Columns: columns}
-	f, err := inCoordinates(run, coordinates, columns)
-	if err == nil {
-		s.density, err = d.compile(f, slices.Concat(run.Columns, columns))
-	}
+	var err error
+	s.density, err = d.openInCoordinates(run, coordinates, columns)
 	d.Err = cmp.Or(d.Err, err)
 	return s, err
 }

@@ -19,10 +19,16 @@ const (
 	lookAhead = 4
 	// A thread has up to four sessions, and all may take a quarter of the free memory.
 	freePerSession = 16
+	// Positions go to a device's lanes at random, so it takes several threads for each to keep most of them busy.
+	threadsPerLane = 2
 )
 
 // AddThreads lets loops use up to so many threads, if their sessions fit in memory.
+// A thread that waits for a device takes no core, so there are then enough to fill its lanes.
 func (d *Density) AddThreads(threads int) {
+	if d.device != nil {
+		threads = max(threads, threadsPerLane*d.device.Lanes)
+	}
 	if threads > 1 {
 		affordable := freemem.Bytes() / max(1, freePerSession*d.Full.Bytes())
 		threads = int(min(int64(threads-1), affordable)) + 1

@@ -11,21 +11,6 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// inCoordinates returns a run's LogDensity as a function of the coordinates v of structure.Structure. It takes the given
-// columns after the run's.
-func inCoordinates(run *bundle.Reduced, coordinates *tensor.Func, columns []dataset.Column) (*tensor.Func, error) {
-	if coordinates == nil {
-		return run.LogDensity, nil
-	}
-	params := slices.Concat(run.LogDensity.In, DataParams(columns))
-	return tensor.Trace(run.LogDensity.Name, tensor.F64, params, func(args []tensor.Value) []tensor.Value {
-		env := DataEnv(slices.Concat(run.Columns, columns), args[1:])
-		changed := env.Apply(coordinates, args[0])
-		out := env.Apply(run.LogDensity, changed[0])
-		return []tensor.Value{out[0].Add(changed[1]), PullCoordinates(env, coordinates, args[0], out[1])}
-	})
-}
-
 // PullCoordinates returns the gradient in v of the log density of v, given the model's gradient in its position.
 func PullCoordinates(env bundle.Env, coordinates *tensor.Func, v, gradient tensor.Value) tensor.Value {
 	return PullBack(func(v tensor.Value) (position, logDet tensor.Value) {

@@ -31,6 +31,10 @@ func (e *Explorer) AnalyseStructure() (err error) {
 	if d, err := e.Posterior(); err == nil { // otherwise the audit says why there is none
 		tall = d.Tall != nil
 		whole = d.Model
+		e.device = d.Device
+		if d.Device != nil && d.Rows == nil && !e.Given.DryRun { // passes may find the mode of many rows without it
+			d.Device.Start()
+		}
 	}
 	if e.Structure, err = structure.Analyse(whole.Bundle, whole.Columns); err != nil { // the Hessian is dense, or unknown
 		e.Structure = &structure.Structure{}
@@ -125,7 +129,9 @@ func (e *Explorer) runAudit() error {
 			return err
 		}
 	}
-	o.First = e.findLevels(d, o.Starts)
+	if o.First = e.findLevels(d, o.Starts); o.First == nil { // the few gradients after passes would not repay compiling
+		o.Device = e.device
+	}
 	e.Audit, err = audit.Run(e.Given.Context, audit.Target{Density: d, Structure: e.Structure, Cut: e.cut}, o)
 	return err
 }

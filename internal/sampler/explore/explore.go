@@ -48,6 +48,7 @@ type Explorer struct {
 	Fitted     map[plan.Attempt]*transportmap.Map
 
 	cut         *structure.Cut
+	device      *density.Device  // that of the posterior; nil if the host evaluates it
 	noAudit     error            // why Audit is nil
 	levels      *multilevel.Mode // nil unless passes have found one
 	noLevels    error            // why they have not
@@ -66,7 +67,7 @@ func (e *Explorer) Close() error {
 		return nil
 	}
 	e.endSpeculation()
-	err := errors.Join(e.Audit.Close(), e.levels.Close())
+	err := errors.Join(e.Audit.Close(), e.levels.Close(), e.device.Close())
 	e.Audit = nil
 	e.levels = nil
 	return err

@@ -128,6 +128,7 @@ func (e *Explorer) mapOptions(made *attempt) transportmap.Options {
 		Budget:       e.MapBudget,
 		Limit:        e.MapLimit,
 		Thorough:     e.facts.Audit.Modes == plan.SeveralModes,
+		Device:       e.device,
 		Threads:      e.hostThreads(),
 		Afford:       func(r *transportmap.Result) error { return e.AffordsBlockMap(e.mapSeconds(r.Map), r.Stiffness) },
 		Accept: func(r *transportmap.Result) error {

@@ -67,11 +67,34 @@ func (b *builder) offerPosterior() {
 	case b.Model.Rows != nil:
 		b.setPosterior(b.streamedPosterior)
 	case otherTarget || b.Model.Precision() != model.F64:
-		b.setPosterior(b.separatePosterior)
+		b.setPosterior(func() (*density.Density, error) {
+			d, err := b.separatePosterior()
+			if err == nil {
+				b.offerDevice(d, d.Run)
+			}
+			return d, err
+		})
 	default:
 		b.setPosterior(func() (*density.Density, error) {
-			return density.InMemory(b.Model.Whole(b.Bundle), base, inChains, b.posteriorOptions())
+			d, err := density.InMemory(b.Model.Whole(b.Bundle), base, inChains, b.posteriorOptions())
+			if err == nil {
+				b.offerDevice(d, base)
+			}
+			return d, err
 		})
+	}
+}
+
+// offerDevice lets the run's device evaluate a density, if that pays. form is d.Run before its rows were arranged. Tall data have
+// their passes instead.
+func (b *builder) offerDevice(d *density.Density, form *model.Reduced) {
+	eng := b.Engines.Main
+	if d.Tall != nil || !engines.OnDevice(eng) {
+		return
+	}
+	costs := cmp.Or(engines.Of(eng).Costs, engines.DeviceCosts) // a virtual device has none
+	if batch, pays := plan.ExploresOnDevice(b.given, b.facts, b.facts.Loops.Estimate(form.LogDensity), costs); pays {
+		d.OfferDevice(eng, form, batch.Lanes, batch.Seconds)
 	}
 }
 
@@ -126,7 +149,7 @@ func (p *Sampler) posteriorOptions() density.Options {
 // LogDensity evaluates the posterior's log density without its gradient.
 type LogDensity struct {
 	*density.Values
-	// Seconds is a static bound on the CPU time of one evaluation, without that of reading streamed rows.
+	// Seconds is a static bound on the time of one evaluation, without that of reading streamed rows.
 	Seconds float64
 }
 
@@ -138,6 +161,9 @@ func (p *Sampler) OpenLogDensity() (*LogDensity, error) {
 	d, err := p.Posterior()
 	if err != nil {
 		return nil, err
+	}
+	if d.Device != nil && d.Rows == nil { // the audit has compiled it, and the engine keeps programs on disk
+		return &LogDensity{Values: d.Device.Values(), Seconds: d.Device.Seconds}, nil
 	}
 	if d.Tall == nil {
 		return p.compileLogDensity(d.Run.LogDensity, d.Run.Columns)

@@ -69,7 +69,7 @@ func Fit(ctx context.Context, run *bundle.Reduced, cut *structure.Cut, o transpo
 	if err != nil {
 		return nil, nil, err
 	}
-	d, err := marginal.Open(ctx, o.Engine, run, polar)
+	d, err := marginal.OpenWith(ctx, o.Engine, o.Device, run, polar)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -217,27 +217,24 @@ func (c *fitter) load(fit *quadratic) error {
 		c.fit = fit
 		return c.Err
 	}
-	columns := slices.Concat(c.run.Columns, arrays)
-	open := func(body func(env bundle.Env, v tensor.Value) []tensor.Value) *compiled.Session {
-		f, err := marginal.TraceWith("block map", c.run.LogDensity.In[:1], columns, func(env bundle.Env, args []tensor.Value) []tensor.Value { return body(env, args[0]) })
-		if c.Err = cmp.Or(c.Err, err); c.Err != nil {
-			return nil
-		}
-		return c.Open(f, columns)
-	}
-	c.forward = open(func(env bundle.Env, v tensor.Value) []tensor.Value {
+	c.forward = c.OpenChanged("block map", c.run, arrays, func(env bundle.Env, v tensor.Value) (tensor.Value, func(_, _ tensor.Value) []tensor.Value) {
 		forward := func(v tensor.Value) (position, logDet tensor.Value) {
 			position, logDet, _ = fit.traceToModel(env, v)
 			return position, logDet
 		}
 		position, logDet, polar := fit.traceToModel(env, v)
-		out := env.Apply(c.run.LogDensity, position)
-		return []tensor.Value{out[0].Add(logDet), marginal.PullBack(forward, v, out[1]), polar}
+		return position, func(logDensity, gradient tensor.Value) []tensor.Value {
+			return []tensor.Value{logDensity.Add(logDet), marginal.PullBack(forward, v, gradient), polar}
+		}
 	})
-	c.backward = open(func(env bundle.Env, position tensor.Value) []tensor.Value {
-		v, _ := fit.traceMap(env, position, true)
+	columns := slices.Concat(c.run.Columns, arrays)
+	backward, err := marginal.TraceWith("block map", c.run.LogDensity.In[:1], columns, func(env bundle.Env, args []tensor.Value) []tensor.Value {
+		v, _ := fit.traceMap(env, args[0], true)
 		return []tensor.Value{v}
 	})
+	if c.Err = cmp.Or(c.Err, err); c.Err == nil {
+		c.backward = c.Open(backward, columns)
+	}
 	c.fit = fit
 	return c.Err
 }

@@ -1,0 +1,64 @@
+package plan
+
+// This file decides whether the search for modes, the fit of a map and the check of the tails evaluate the density on a device.
+
+import (
+	"github.com/drey-sampler/drey/internal/compiler/workload"
+	"github.com/drey-sampler/drey/internal/execute/engines"
+)
+
+// Estimates. Where they decide wrongly, either choice takes about as long.
+const (
+	// Those stages take about gradientsPerParameter gradients for each parameter, up to hostGradients: 900 for a Gaussian
+	// process with three.
+	gradientsPerParameter = 300
+	// The host evaluates about hostWidth of them at a time. The number of its cores must not count, since the choice changes the draws.
+	hostWidth = 4
+	// Products and large factorisations take it productShare of their bound, and a byte beyond its caches hostByteSeconds.
+	productShare, hostByteSeconds = 0.02, 1e-10
+	// densityCompileSeconds are those of one program with a gradient, and transferByteSeconds of a byte to or from a device.
+	densityCompileSeconds, transferByteSeconds = 4, 1e-10
+)
+
+const (
+	// All lanes are computed in every call, and much of a search has one position at a time. So lanes are added until a call takes
+	// widthSlowdown times as long as with one. mostLanes are the chains of a pilot.
+	widthSlowdown, mostLanes = 3, 32
+	// mostLaneBytes bounds what the lanes of a call read and write, and so their memory. A resource bound.
+	mostLaneBytes = 4 << 30
+)
+
+// DeviceBatch describes the calls of a device that evaluates the density.
+type DeviceBatch struct {
+	Lanes   int
+	Seconds float64 // of a call
+}
+
+// ExploresOnDevice reports whether those stages end sooner on a device with the given costs, its compilation included. gradient is
+// the work of the density with its gradient.
+//
+// They do only where a map may be fitted: otherwise the audit's budget is a few seconds on the host. On a cluster, any worker must
+// get the same bits for them, as only the host's engine does.
+func ExploresOnDevice(given Config, f Facts, gradient workload.Estimate, costs engines.Costs) (_ DeviceBatch, pays bool) {
+	p := &Plan{given: given, Facts: f}
+	hasOpenLoops := gradient.Iteration > 0 // their cost is unknown, and no watchdog could end them
+	if given.Cluster != nil || given.Series || hasOpenLoops || p.mapPossible() != nil {
+		return DeviceBatch{}, false
+	}
+	call := func(lanes int) float64 {
+		transfer := transferByteSeconds * float64(2*8*f.Dimension*lanes)
+		return costs.Call + float64(transfer) + costs.Seconds(gradient, lanes)
+	}
+	lanes := 1
+	for 2*lanes <= mostLanes && call(2*lanes) <= widthSlowdown*call(1) && float64(2*lanes)*gradient.Bytes <= mostLaneBytes {
+		lanes *= 2
+	}
+	batch := DeviceBatch{Lanes: lanes, Seconds: call(lanes)}
+
+	products := gradient.Products + gradient.Algebra
+	arithmetic := float64(boundShare*(gradient.Seconds-products)) + float64(productShare*products)
+	onHost := max(arithmetic, hostByteSeconds*(gradient.Bytes+gradient.SharedBytes)) / hostWidth
+	onDevice := batch.Seconds / float64(min(lanes, hostWidth))
+	gradients := float64(min(gradientsPerParameter*f.Dimension, hostGradients))
+	return batch, gradients*(onHost-onDevice) > densityCompileSeconds
+}
