@@ -18,6 +18,7 @@ type instruction struct {
 	bytes    int      // of its results
 	operands []int    // their bytes
 	called   []string // a loop's condition and body, or the branches
+	turns    int      // of a loop, if the compiler knows them
 }
 
 // computations are those of a module, by name. The main one is called ENTRY.
@@ -26,6 +27,7 @@ type computations map[string][]instruction
 var (
 	instructionLine = regexp.MustCompile(`^ +(?:ROOT )?%(\S+) = (.*?) ([a-z][a-z-]*)\((.*?)\)(.*)`)
 	arrayShape      = regexp.MustCompile(`(?:pred|[a-z]+(\d+))\[([\d,]*)\]`)
+	tripCount       = regexp.MustCompile(`"known_trip_count":\{"n":"(\d+)"`)
 	reference       = regexp.MustCompile(`%([\w.#-]+)`)
 )
 
@@ -64,6 +66,9 @@ func parseComputations(text string) computations {
 			if all[callee[1]] != nil {
 				in.called = append(in.called, callee[1])
 			}
+		}
+		if count := tripCount.FindStringSubmatch(m[5]); count != nil {
+			in.turns, _ = strconv.Atoi(count[1])
 		}
 		all[current] = append(all[current], in)
 	}

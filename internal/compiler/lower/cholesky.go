@@ -187,14 +187,14 @@ func triangularSolve(a, b tensor.Value, lower, transpose bool) tensor.Value {
 	return triangleOf(a).solve(b, transpose)
 }
 
-// CholeskyVJP is the adjoint of a Cholesky factor l, with ct its cotangent, as tensor.Value.CholeskyVJP has it, where solve returns X with
-// lᵀ·X = b. With Φ the lower triangle whose diagonal is halved and P = Φ(Lᵀ C), it is Φ(L⁻ᵀ (P + Pᵀ) L⁻¹) (Murray 2016, arXiv
+// CholeskyVJP is tensor.Value.CholeskyVJP for a factor l whose upper triangle is zero, and its cotangent ct. solve returns X with
+// Lᵀ·X = b. With Φ the lower triangle whose diagonal is halved and P = Φ(Lᵀ C), it is Φ(L⁻ᵀ (P + Pᵀ) L⁻¹) (Murray 2016, arXiv
 // 1602.07527, equation 10).
 //
 // For an ill-conditioned matrix, L⁻ᵀ P L⁻¹ can be far larger than its symmetric part, so P is made symmetric before the solves. Their
 // result is averaged with its transpose, since its errors cancel in a gradient only if both triangles count.
 func CholeskyVJP(l, ct tensor.Value, solve func(b tensor.Value) tensor.Value) tensor.Value {
-	p := transposed(l.Tril(0)).MatMul(ct.Tril(0))
+	p := transposed(l).MatMul(ct.Tril(0))
 	s := solve(transposed(solve(p.Tril(0).Add(transposed(p.Tril(-1))))))
 	s = s.Add(transposed(s))
 	return s.Tril(0).Add(s.Tril(-1)).Mul(0.25)
@@ -207,7 +207,7 @@ func factorised(n *tensor.Node, in []tensor.Value) tensor.Value {
 		return cholesky(in[0])
 	case tensor.OpCholeskyVJP:
 		t := triangleOf(in[0])
-		return CholeskyVJP(in[0], in[1], func(b tensor.Value) tensor.Value { return t.solve(b, true) })
+		return CholeskyVJP(in[0].Tril(0), in[1], func(b tensor.Value) tensor.Value { return t.solve(b, true) })
 	}
 	return triangularSolve(in[0], in[1], n.Attr.Lower, n.Attr.Transpose)
 }

@@ -10,22 +10,63 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// inverses holds, for each instruction whose result is a view of Cholesky factors L, the same view of L⁻¹.
-type inverses map[*tensor.Node]inverseView
+// inverses holds the instructions whose results are views of Cholesky factors.
+type inverses map[*tensor.Node]factorView
 
-// An inverseView is made of transposes, slices and zeroed upper triangles. The adjoint of a large factor solves with blocks on its
+// A factorView is made of transposes, slices and masks of the upper triangle. The adjoint of a large factor solves with blocks on its
 // diagonal, whose inverses are the same blocks of L⁻¹.
-type inverseView struct {
-	value       tensor.Value
-	rows, cols  int // the axes that were those of L
-	offDiagonal int // the first row less the first column
+type factorView struct {
+	negated, inverse tensor.Value // that view of -L and of L⁻¹, without the masks. cuBLAS takes over an addition, but not a subtraction
+	rows, cols       int          // the axes that were those of L
+	offDiagonal      int          // the first row less the first column
 }
 
-// factorise returns the form of a Cholesky instruction.
-func (v inverses) factorise(n *tensor.Node, a tensor.Value) tensor.Value {
-	l, inverseT := factorWithInverse(a)
-	v[n] = inverseView{value: transposed(inverseT), rows: a.Rank() - 2, cols: a.Rank() - 1}
-	return l
+// transposed returns the view with its axes permuted.
+func (f factorView) transposed(axes []int) factorView {
+	f.negated, f.inverse = f.negated.Transpose(axes...), f.inverse.Transpose(axes...)
+	f.rows, f.cols = slices.Index(axes, f.rows), slices.Index(axes, f.cols)
+	return f
+}
+
+// isTriangle reports whether the last two axes of the view are a lower, or else upper, triangle on the factor's diagonal.
+func (f factorView) isTriangle(lower bool) bool {
+	rows, cols := f.inverse.Rank()-2, f.inverse.Rank()-1
+	if !lower {
+		rows, cols = cols, rows
+	}
+	return f.offDiagonal == 0 && f.rows == rows && f.cols == cols
+}
+
+// solve returns X with T·X = b, or Tᵀ·X = b, for a view T that is a triangle.
+//
+// The product with the inverse has a residual that grows with the condition number of T, which costs the gradient of a Gaussian
+// process with little noise three digits. One step of iterative refinement leaves about the residual of a substitution.
+func (f factorView) solve(b tensor.Value, transpose bool) tensor.Value {
+	axis := -1
+	if transpose {
+		axis = -2
+	}
+	x := product(f.inverse, axis, b, -2)
+	residual := b.Add(product(f.negated, axis, x, -2))
+	return x.Add(product(f.inverse, axis, residual, -2))
+}
+
+// form returns the form of an instruction of linear algebra.
+func (v inverses) form(n *tensor.Node, in []tensor.Value) tensor.Value {
+	if n.Op == tensor.OpCholesky {
+		l, inverseT := factorWithInverse(in[0])
+		v[n] = factorView{negated: l.Neg(), inverse: transposed(inverseT), rows: l.Rank() - 2, cols: l.Rank() - 1}
+		return l
+	}
+	view, isView := v[n.In[0].Node()]
+	isAdjoint := n.Op == tensor.OpCholeskyVJP
+	switch {
+	case !isView || !view.isTriangle(isAdjoint || n.Attr.Lower):
+		return factorised(n, in)
+	case isAdjoint: // the signs cancel, and spare a copy of the block
+		return CholeskyVJP(view.negated, in[1].Neg(), func(b tensor.Value) tensor.Value { return view.solve(b, true) })
+	}
+	return view.solve(in[1], n.Attr.Transpose)
 }
 
 // follow notes the view that any instruction makes.
@@ -43,13 +84,13 @@ func (v inverses) follow(n *tensor.Node) {
 	}
 	switch a := n.Attr; n.Op {
 	case tensor.OpTranspose:
-		view.value = view.value.Transpose(a.Axes...)
-		view.rows, view.cols = slices.Index(a.Axes, view.rows), slices.Index(a.Axes, view.cols)
+		view = view.transposed(a.Axes)
 	case tensor.OpSlice:
 		if a.Step[view.rows] != 1 || a.Step[view.cols] != 1 {
 			return
 		}
-		view.value = view.value.SliceStep(a.Start, a.Limit, a.Step)
+		view.negated = view.negated.SliceStep(a.Start, a.Limit, a.Step)
+		view.inverse = view.inverse.SliceStep(a.Start, a.Limit, a.Step)
 		view.offDiagonal += a.Start[view.rows] - a.Start[view.cols]
 	case tensor.OpSelect:
 		if view.offDiagonal != 0 || !keepsLowerTriangle(n.In[0], view.rows, view.cols) {
@@ -100,50 +141,4 @@ func operandAxis(n *tensor.Node, axis int) int {
 		return -1
 	}
 	return from
-}
-
-// of returns the inverse of the square matrices x, if they are a view whose lower, or else upper, triangle is that of L.
-func (v inverses) of(x tensor.Value, lower bool) (tensor.Value, bool) {
-	view, ok := v[x.Node()]
-	rows, cols := x.Rank()-2, x.Rank()-1
-	if !lower {
-		rows, cols = cols, rows
-	}
-	return view.value, ok && view.offDiagonal == 0 && view.rows == rows && view.cols == cols
-}
-
-// form returns the form of an instruction of linear algebra.
-func (v inverses) form(n *tensor.Node, in []tensor.Value) tensor.Value {
-	if n.Op == tensor.OpCholesky {
-		return v.factorise(n, in[0])
-	}
-	isAdjoint := n.Op == tensor.OpCholeskyVJP
-	lower := isAdjoint || n.Attr.Lower
-	inverse, ok := v.of(n.In[0], lower)
-	if !ok {
-		return factorised(n, in)
-	}
-	l, transpose := in[0], isAdjoint || n.Attr.Transpose
-	if !lower {
-		l, inverse, transpose = transposed(l), transposed(inverse), !transpose
-	}
-	solve := func(b tensor.Value) tensor.Value { return refinedSolve(l.Tril(0), inverse, b, transpose) }
-	if isAdjoint {
-		return CholeskyVJP(l, in[1], solve)
-	}
-	return solve(in[1])
-}
-
-// refinedSolve returns X with L·X = b, or Lᵀ·X = b, given the inverse of L.
-//
-// The product with the inverse has a residual that grows with the condition number of L. A Gaussian process with little noise would
-// lose all digits of its gradient. One step of iterative refinement leaves about the residual of a substitution.
-func refinedSolve(l, inverse, b tensor.Value, transpose bool) tensor.Value {
-	axis := -1
-	if transpose {
-		axis = -2
-	}
-	x := product(inverse, axis, b, -2)
-	residual := b.Add(product(l.Neg(), axis, x, -2)) // cuBLAS takes over an addition, but not a subtraction
-	return x.Add(product(inverse, axis, residual, -2))
 }

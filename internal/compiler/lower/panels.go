@@ -68,7 +68,7 @@ func factorByBlocks(a tensor.Value, width int) (l, inverseT tensor.Value) {
 		column := span(work, -1, first, width).Sub(timesTransposed(work, rows))
 		diagonal, inverseT := factorBlock(span(column, -2, first, width))
 
-		// Solve X·Dᵀ = column, as refinedSolve does. Without refinement, a nearly singular matrix would become indefinite.
+		// Solve X·Dᵀ = column, as factorView.solve does. Without refinement, a nearly singular matrix would become indefinite.
 		solved := column.MatMul(inverseT)
 		solved = solved.Add(column.Add(timesTransposed(solved, diagonal.Neg())).MatMul(inverseT))
 

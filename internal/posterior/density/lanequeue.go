@@ -70,13 +70,14 @@ func (q *laneQueue) serve(open func() (laneProgram, error)) error {
 	program, failure := recovering(open)
 	expected, wait := 0, time.Duration(0)
 	for q.gather(expected, wait) {
-		expected = q.count
 		batch := q.takeOldest()
 		began := time.Now()
 		if failure == nil {
 			failure = program.call(batch)
 		}
 		wait = time.Since(began) / patience
+		q.drain()
+		expected = q.count + len(batch)
 		for _, r := range batch {
 			r.done <- failure
 		}
@@ -107,22 +108,29 @@ func (q *laneQueue) gather(expected int, wait time.Duration) bool {
 		}
 		q.add(requests)
 	}
-	timeout := time.After(wait)
-	for {
-		select {
-		case requests := <-q.arrivals:
-			q.add(requests)
-			continue
-		default:
-		}
-		if q.count >= expected || wait < shortestWait {
-			return true
-		}
+	q.drain()
+	if wait < shortestWait {
+		return true
+	}
+	for timeout := time.After(wait); q.count < expected; {
 		select {
 		case requests := <-q.arrivals:
 			q.add(requests)
 		case <-timeout:
 			return true
+		}
+	}
+	return true
+}
+
+// drain takes the requests that have arrived. Some request must be under way, so that the queue can't be closed.
+func (q *laneQueue) drain() {
+	for {
+		select {
+		case requests := <-q.arrivals:
+			q.add(requests)
+		default:
+			return
 		}
 	}
 }

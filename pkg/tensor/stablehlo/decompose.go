@@ -35,7 +35,7 @@ var decompositions = map[tensor.Op]func(n *tensor.Node, in []tensor.Value) tenso
 	tensor.OpScatter:   scatterLast,
 	tensor.OpCholesky:  func(_ *tensor.Node, in []tensor.Value) tensor.Value { return in[0].Cholesky().Tril(0) },
 	tensor.OpCholeskyVJP: func(_ *tensor.Node, in []tensor.Value) tensor.Value {
-		return lower.CholeskyVJP(in[0], in[1], func(b tensor.Value) tensor.Value { return in[0].TriangularSolve(b, true, true) })
+		return lower.CholeskyVJP(in[0].Tril(0), in[1], func(b tensor.Value) tensor.Value { return in[0].TriangularSolve(b, true, true) })
 	},
 }
 

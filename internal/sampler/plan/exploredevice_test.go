@@ -1,0 +1,41 @@
+package plan
+
+import (
+	"testing"
+
+	"github.com/drey-sampler/drey/internal/compiler/workload"
+	"github.com/drey-sampler/drey/internal/execute/engines"
+)
+
+func TestExploresOnDevice(t *testing.T) {
+	// The work of models in bench/gpu and examples.
+	process := workload.Estimate{Seconds: 57, Products: 56, Algebra: 0.4, Kernels: 1383, Bytes: 490e6}
+	smallProcess := workload.Estimate{Seconds: 0.009, Algebra: 0.008, Kernels: 80, Bytes: 1e6}
+	conjoint := workload.Estimate{Seconds: 0.03, Products: 0.01, Kernels: 40, Bytes: 10e6, SharedBytes: 28e6}
+	radon := workload.Estimate{Seconds: 2e-5, Kernels: 10, Bytes: 20e3, SharedBytes: 20e3}
+	solver := process
+	solver.Iteration = 1e-6
+	for name, c := range map[string]struct {
+		gradient  workload.Estimate
+		dimension int
+		change    func(*Config)
+		want      bool
+	}{
+		"a large process":        {process, 3, nil, true},
+		"conjoint":               {conjoint, 36_090, nil, true},
+		"a small process":        {smallProcess, 3, nil, false},
+		"radon":                  {radon, 90, nil, false},
+		"a loop without a bound": {solver, 3, nil, false},
+		"no map":                 {process, 3, func(c *Config) { c.Kernel = "nuts" }, false},
+		"a cluster":              {process, 3, func(c *Config) { c.Cluster = &Cluster{} }, false},
+	} {
+		cfg := DefaultConfig().Provisional()
+		if c.change != nil {
+			c.change(&cfg)
+		}
+		batch, pays := ExploresOnDevice(cfg, Facts{Dimension: c.dimension, F64: true}, c.gradient, engines.DeviceCosts)
+		if pays != c.want || float64(batch.Lanes)*c.gradient.Bytes > mostLaneBytes {
+			t.Errorf("%s: %v with %+v, want %v", name, pays, batch, c.want)
+		}
+	}
+}
