@@ -48,7 +48,9 @@ var routes = []route{
 	{name: "chains-16", settings: inLockstep(16), sample: inProcess, taken: hasKernel(chain.Lockstep, 16)},
 	{name: "chains-128", settings: inLockstep(128), sample: inProcess, taken: hasKernel(chain.Lockstep, 128)},
 	{name: "auto-128", settings: manyShortChains, sample: inProcess, taken: hasChains(plan.MaxAutoChains)},
-	{name: "xla", settings: xlaEngine, sample: onXLA, taken: ranOnXLA},
+	{name: "xla", settings: withXLA(plan.DefaultConfig), sample: onXLA, taken: ranOnXLA},
+	{name: "xla-128", settings: withXLA(manyShortChains), sample: onXLA, taken: ranOnXLA},
+	{name: "xla-streamed", settings: withXLA(plan.DefaultConfig), bind: withStreamedRows, sample: onXLA, taken: ranOnXLA},
 	{name: "streamed", bind: withStreamedRows, sample: inProcess, taken: fitted.OutOfCore},
 	{name: "cluster", sample: onCluster, taken: ranOnCluster},
 	{name: "cmdstan", sample: asCmdStan},
@@ -114,10 +116,13 @@ func manyShortChains() plan.Config {
 	return cfg
 }
 
-func xlaEngine() plan.Config {
-	cfg := plan.DefaultConfig()
-	cfg.Engine = "xla:cpu"
-	return cfg
+// withXLA adds --engine xla:cpu to some settings.
+func withXLA(settings func() plan.Config) func() plan.Config {
+	return func() plan.Config {
+		cfg := settings()
+		cfg.Engine = "xla:cpu"
+		return cfg
+	}
 }
 
 func hasChains(chains int) func(*store.Run) bool {

@@ -74,7 +74,7 @@ func TestEveryCellBinds(t *testing.T) {
 func TestSampleOfRoutes(t *testing.T) {
 	var quick []string
 	for _, r := range routes {
-		if !slices.Contains([]string{byNUTS, byNUTSInUnits, "rows", "xla"}, r.name) {
+		if !slices.Contains([]string{byNUTS, byNUTSInUnits, "rows"}, r.name) && !strings.HasPrefix(r.name, "xla") {
 			quick = append(quick, r.name)
 		}
 	}
