@@ -103,6 +103,8 @@ func (c computations) moved(in instruction) (sum int) {
 	switch in.op {
 	case "conditional":
 		return slices.Min(sides)
+	case "call":
+		return sides[0]
 	case "while":
 		return sides[0] + sides[1]
 	case "fusion", "custom-call", "copy":
@@ -119,7 +121,7 @@ func (c computations) moved(in instruction) (sum int) {
 
 // stepBytes returns moved for the costliest loop that lies within so many loops, itself included.
 func (c computations) stepBytes(loops int) int {
-	step := instruction{called: []string{"ENTRY"}}
+	step := instruction{op: "call", called: []string{"ENTRY"}}
 	for range loops {
 		body := c[step.called[len(step.called)-1]]
 		inner := slices.DeleteFunc(slices.Clone(body), func(in instruction) bool { return in.op != "while" })

@@ -18,7 +18,7 @@ func TestGPUResidentStep(t *testing.T) {
 	const chains, mostOfStep, mostOfPass = 8, 300e6, 75e6
 	target := openTarget(t, "NVIDIA H200 141GB HBM3e")
 	cfg, seed := plan.DefaultConfig(), uint64(56)
-	cfg.Seed, cfg.Engine, cfg.Chains = &seed, "wasm", chains // a device gets the same plan
+	cfg.Seed, cfg.Engine, cfg.Chains, cfg.ShareRows = &seed, "wasm", chains, plan.Yes // the plan of a device
 	p, err := prepared.New(cfg, largeModel(t, "crossed", "1"))
 	if err != nil {
 		t.Fatal(err)
@@ -48,7 +48,7 @@ func TestGPUResidentStep(t *testing.T) {
 	}
 	compiled := compileStep(t, target, inLanes(t, force, chains).module(t, "cuda"), false, 0)
 	t.Logf("its pass: %.1f CPU s to compile, %d kernels, %.0f MB", compiled.compile.Seconds(), compiled.kernels, float64(compiled.bytes)/1e6)
-	if compiled.bytes > mostOfPass {
+	if compiled.bytes == 0 || compiled.bytes > mostOfPass {
 		t.Errorf("the pass moves %d bytes", compiled.bytes)
 	}
 }

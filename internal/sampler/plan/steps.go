@@ -42,12 +42,19 @@ func (p *Plan) deviceHoldsRows() bool { return p.Facts.HoldsRows || p.onDevice()
 func (p *Plan) suitsLanes() bool {
 	f := &p.Facts
 	isTall := f.Rows >= max(manyRows, minRowsPerParameter*f.Dimension)
-	hasLanes := !f.forXLA() || p.deviceHoldsRows()
-	return isTall && hasLanes && !f.CustomGradient && !f.Loops.Adaptive
+	hasLanes := p.deviceHoldsRows() || (!f.forXLA() && !f.CustomGradient)
+	return isTall && hasLanes && !f.Loops.Adaptive
 }
 
 // lanesPay reports whether that holds for the chains of this plan.
-func (p *Plan) lanesPay() bool { return p.UsesMap && p.suitsLanes() }
+func (p *Plan) lanesPay() bool {
+	if !p.UsesMap || !p.suitsLanes() {
+		return false
+	}
+	// Passes differentiate the density anew, without the model's own rules. A pilot must have run on that gradient.
+	isPilotedByPasses := p.Attempt == Multilevel || (p.Facts.Structure != nil && p.Facts.Structure.Tall)
+	return !p.Facts.CustomGradient || isPilotedByPasses
+}
 
 // MayStepInF32 reports whether the fit of a map must supply MapFit.Forces.
 func (p *Plan) MayStepInF32() bool {

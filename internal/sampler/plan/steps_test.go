@@ -14,26 +14,34 @@ func TestSteps(t *testing.T) {
 	checked := func(c ForceCheck) edit { return fit(MapFit{Steps: 3, StepSize: 0.5, Correlation: 0.5, Forces: &c}) }
 	crossed := all(parameters(10_000, 4), checked(ForceCheck{SquareError: 1e-9}))
 	tall := all(crossed, rows(1e6))
+	holdsRows := func(f *Facts, _ *Config) { f.HoldsRows = true }
+	imported := func(f *Facts, _ *Config) { f.CustomGradient = true }
+	coreset := func(f *Facts, _ *Config) { f.Structure.Tall = true }
 	for name, c := range map[string]struct {
 		model edit
 		want  string
 	}{
-		"many rows":         {tall, "shared rows, f32, thin 1"},
-		"one chain":         {all(tall, set("chains", 1)), "shared rows, f32, thin 1"},
-		"few rows a level":  {all(crossed, rows(manyRows)), "all rows, , thin 1"},
-		"few rows":          {all(crossed, rows(20_000)), "all rows, , thin 2"},
-		"few, asked for":    {all(crossed, rows(20_000), set("share-rows", Yes)), "shared rows, f32, thin 2"},
-		"refused":           {all(tall, set("share-rows", No)), "all rows, , thin 1"},
-		"inseparable":       {all(tall, inseparable), "all rows, , thin 1"},
-		"tried on XLA":      {all(tall, func(f *Facts, _ *Config) { f.XLATrial = true }), "all rows, , thin 1"},
-		"on XLA":            {all(tall, onXLA), "all rows, , thin 1"},
-		"no map":            {all(tall, set("kernel", "nuts")), "all rows, , thin 1"},
-		"inaccurate forces": {all(tall, checked(ForceCheck{SquareError: 0.1})), "shared rows, full, thin 1"},
-		"forces not finite": {all(tall, checked(ForceCheck{SquareError: math.NaN()})), "shared rows, full, thin 1"},
-		"no forces":         {all(tall, checked(ForceCheck{Failure: errors.New("it has a loop")})), "shared rows, full, thin 1"},
-		"few steps":         {all(tall, fit(MapFit{Steps: 1.2, StepSize: 1.3, Forces: &ForceCheck{}})), "shared rows, full, thin 1"},
-		"unchecked forces":  {all(tall, fit(MapFit{Steps: 3, StepSize: 0.5})), "shared rows, full, thin 1"},
-		"given precision":   {all(tall, set("step-precision", settings.StepsFull)), "shared rows, full, thin 1"},
+		"many rows":                   {tall, "shared rows, f32, thin 1"},
+		"one chain":                   {all(tall, set("chains", 1)), "shared rows, f32, thin 1"},
+		"few rows a level":            {all(crossed, rows(manyRows)), "all rows, , thin 1"},
+		"few rows":                    {all(crossed, rows(20_000)), "all rows, , thin 2"},
+		"few, asked for":              {all(crossed, rows(20_000), set("share-rows", Yes)), "shared rows, f32, thin 2"},
+		"refused":                     {all(tall, set("share-rows", No)), "all rows, , thin 1"},
+		"inseparable":                 {all(tall, inseparable), "all rows, , thin 1"},
+		"tried on XLA":                {all(tall, func(f *Facts, _ *Config) { f.XLATrial = true }), "all rows, , thin 1"},
+		"on XLA":                      {all(tall, onXLA), "all rows, , thin 1"},
+		"on a device":                 {all(tall, onXLA, holdsRows), "shared rows, f32, thin 1"},
+		"few steps there":             {all(tall, onXLA, holdsRows, fit(MapFit{Steps: 1.2, StepSize: 1.3, Forces: &ForceCheck{}})), "shared rows, f32, thin 1"},
+		"imported":                    {all(tall, imported, coreset), "all rows, , thin 1"},
+		"imported, on a device":       {all(tall, onXLA, holdsRows, imported, coreset), "shared rows, f32, thin 1"},
+		"piloted on its own gradient": {all(tall, onXLA, holdsRows, imported), "all rows, , thin 1"},
+		"no map":                      {all(tall, set("kernel", "nuts")), "all rows, , thin 1"},
+		"inaccurate forces":           {all(tall, checked(ForceCheck{SquareError: 0.1})), "shared rows, full, thin 1"},
+		"forces not finite":           {all(tall, checked(ForceCheck{SquareError: math.NaN()})), "shared rows, full, thin 1"},
+		"no forces":                   {all(tall, checked(ForceCheck{Failure: errors.New("it has a loop")})), "shared rows, full, thin 1"},
+		"few steps":                   {all(tall, fit(MapFit{Steps: 1.2, StepSize: 1.3, Forces: &ForceCheck{}})), "shared rows, full, thin 1"},
+		"unchecked forces":            {all(tall, fit(MapFit{Steps: 3, StepSize: 0.5})), "shared rows, full, thin 1"},
+		"given precision":             {all(tall, set("step-precision", settings.StepsFull)), "shared rows, full, thin 1"},
 	} {
 		truth, cfg := world(c.model)
 		p, _, err := decide(cfg, truth)
