@@ -18,6 +18,7 @@ import (
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/run/local/localtest"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
 // tableOnDevices returns the pass's program and table for some rows of groupedModel, and the engine of virtual devices.
@@ -185,5 +186,39 @@ func TestTableIsUploadedOnce(t *testing.T) {
 	}
 	if err := residence.Vacate(); err != nil || eng.(engine.Metered).MemoryInUse(0) != 0 {
 		t.Errorf("%d bytes remain on the device; error %v", eng.(engine.Metered).MemoryInUse(0), err)
+	}
+}
+
+// TestLargeZerosDoNotCross checks that a program can write into a large array that the host has never held.
+func TestLargeZerosDoNotCross(t *testing.T) {
+	const length = 8 << 20
+	onVirtual(t, "1")
+	eng, err := engines.Open("xla:cpu", 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	in := []tensor.Param{{Name: "array", DType: tensor.F64, Shape: []int{length}}}
+	f, err := tensor.Trace("count", tensor.F64, in, func(v []tensor.Value) []tensor.Value {
+		return []tensor.Value{v[0].Add(1.0), v[0].Sum()}
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	x, err := eng.Compile(f, engine.Options{Donate: []engine.Donation{{In: 0, Out: 0}}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer x.Close()
+	s, err := x.NewSession()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	sum := make([]byte, 8)
+	if err := errors.Join(s.Run(), s.Run(), s.Get(1, sum)); err != nil {
+		t.Fatal(err)
+	}
+	if got, copied := tensor.F64.Float(sum), engines.Usage(eng).BytesToDevice; got != length || copied > 0 {
+		t.Errorf("the second run sums to %v, and %d bytes were copied", got, copied)
 	}
 }

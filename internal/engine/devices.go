@@ -53,7 +53,7 @@ func NewSessionOn(x Executable, device int) (Session, error) {
 // Usage counts what an engine's sessions have done on one device.
 type Usage struct {
 	Calls           int64         // of Session.Run
-	BytesToDevice   int64         // including the zeros of parameters that were not set
+	BytesToDevice   int64         // including the zeros of parameters that were not set, unless those are very large
 	BytesFromDevice int64         // by Get and Kept
 	Busy            time.Duration // wall time during which at least one call ran; copies don't count
 }

@@ -138,6 +138,9 @@ func (s *session) Run() error {
 		return s.explain("run", err)
 	}
 	defer s.x.devices.give(s.device, s.x.memory.Temporary)
+	if err := s.zeroLargeParams(); err != nil {
+		return s.explain("run", err)
+	}
 	meter := s.x.meters.of[s.device]
 	meter.begin()
 	defer meter.end()

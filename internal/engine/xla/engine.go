@@ -139,7 +139,7 @@ func (e *Engine) Compile(f *tensor.Func, opt engine.Options) (engine.Executable,
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", f.Name, err)
 	}
-	x := &executable{f: f, donate: slices.Clone(opt.Donate), devices: e.devices, meters: e.meters}
+	x := &executable{engine: e, f: f, donate: slices.Clone(opt.Donate), devices: e.devices, meters: e.meters}
 	tasks := []func() error{func() error { return e.compilePart(&x.compiledPart, parts.Rest, opt) }}
 	if parts.Prologue != nil {
 		x.prologue = &compiledPrologue{params: slices.Clone(opt.Fixed)}
@@ -216,6 +216,7 @@ func (e *Engine) program(module string, options []byte) (*pjrt.Executable, error
 type executable struct {
 	compiledPart
 	prologue *compiledPrologue // nil if there is none
+	engine   *Engine
 	f        *tensor.Func
 	donate   []engine.Donation
 	devices  *devices

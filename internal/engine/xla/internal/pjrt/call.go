@@ -156,6 +156,16 @@ func (k *Call) BorrowOutput(input int, from *Call, output int) error {
 	return k.setInput(input, from.outputs[output], true)
 }
 
+// TakeOutput makes an output of another call's last Run an input that k owns. That output must not be donated.
+func (k *Call) TakeOutput(input int, from *Call, output int) error {
+	buffer := from.outputs[output]
+	from.outputs[output] = 0
+	return k.setInput(input, buffer, false)
+}
+
+// HasInput reports whether an input has a buffer.
+func (k *Call) HasInput(input int) bool { return k.inputs[input] != 0 }
+
 // setInput gives an input another buffer, and frees the old one unless it was borrowed.
 func (k *Call) setInput(input int, buffer uintptr, borrowed bool) error {
 	if k.borrowed[input] {
