@@ -6,6 +6,7 @@ import json
 import os
 import re
 import zipfile
+import zlib
 
 import jax
 import numpy as np
@@ -21,6 +22,10 @@ VERSION, VERSION_DRAWN = 1, 2
 
 # Entries have one date, so that equal models give equal files.
 _DATE = (1980, 1, 1, 0, 0, 0)
+
+# Bytes. A smaller entry is inflated within 10 ms.
+_LARGE_ENTRY = 1 << 20
+_SAMPLE_BYTES = 1 << 16
 
 _NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]{0,63}")
 
@@ -81,13 +86,25 @@ def write(path, manifest, programs, data, given, dims=None, constant=()):
         with zipfile.ZipFile(partial, "w", zipfile.ZIP_DEFLATED) as archive:
             for name, content in [("manifest.json", text), *entries.items()]:
                 info = zipfile.ZipInfo(name, _DATE)
-                info.compress_type = zipfile.ZIP_DEFLATED
+                info.compress_type = compression(content)
                 info.external_attr = 0o644 << 16
                 archive.writestr(info, content)
         os.replace(partial, path)
     finally:
         if os.path.exists(partial):
             os.remove(partial)
+
+
+def compression(content: bytes) -> int:
+    """Returns the zip method for an entry. A large one is deflated only if that halves a sample from its middle.
+
+    Deflate saves a twentieth of an array of measurements, and inflating that takes longer than sampling on a GPU.
+    """
+    if len(content) < _LARGE_ENTRY:
+        return zipfile.ZIP_DEFLATED
+    middle = len(content) // 2
+    halves = 2 * len(zlib.compress(content[middle : middle + _SAMPLE_BYTES])) <= _SAMPLE_BYTES
+    return zipfile.ZIP_DEFLATED if halves else zipfile.ZIP_STORED
 
 
 def _npy(x):

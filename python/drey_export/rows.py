@@ -16,6 +16,7 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from drey_export.errors import ExportError
+from drey_export.file import compression
 
 _NUMBER = re.compile(rb"(?<=<)0x[0-9A-F]{16}(?=>)|\d+\.\d+(?:[eE][-+]?\d+)?|\d+")
 
@@ -58,7 +59,7 @@ def generalise(path: str, other: str, columns: list[str], places: Mapping[str, s
         first["rows"]["plates"] = list(plates)
     with zipfile.ZipFile(path, "w") as archive:
         for name, content in (files[0] | {"manifest.json": json.dumps(first, indent=1).encode()}).items():
-            archive.writestr(zipfile.ZipInfo(name), content, zipfile.ZIP_DEFLATED)
+            archive.writestr(zipfile.ZipInfo(name), content, compression(content))
 
 
 def _entries(path: str) -> dict[str, bytes]:

@@ -9,9 +9,12 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"runtime"
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/format/datafile"
+	"github.com/drey-sampler/drey/internal/format/datafile/columnar"
+	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/stablehlo"
@@ -101,12 +104,12 @@ func (a archive) read(name string, limit int64) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the entry %q: %w", name, err)
 	}
-	text, err := io.ReadAll(io.LimitReader(r, limit+1))
+	text := make([]byte, f.UncompressedSize64)
+	if _, err = io.ReadFull(r, text); err == nil {
+		_, err = io.Copy(io.Discard, r) // archive/zip checks the declared size and the checksum at the end
+	}
 	if err = errors.Join(err, r.Close()); err != nil {
 		return nil, fmt.Errorf("the entry %q is damaged: %w", name, err)
-	}
-	if int64(len(text)) > limit {
-		return nil, fmt.Errorf("the entry %q exceeds the limit of %d bytes", name, limit)
 	}
 	return text, nil
 }
@@ -127,34 +130,49 @@ func (a archive) readVerified(e entry, limit int64) ([]byte, error) {
 // npyHeader is an upper bound on the header size of a .npy file with a plain dtype.
 const npyHeader = 64 << 10
 
-// columns reads the data.
+// columns reads the data, several arrays at a time.
 func (a archive) columns(list []column) ([]model.Column, error) {
-	var out []model.Column
-	left := int64(maxData)
+	sizes, total := make([]int64, len(list)), int64(0)
 	for i := range list {
-		c := &list[i]
-		dtype, n, err := c.layout()
+		dtype, n, err := list[i].layout()
 		if err != nil {
 			return nil, err
 		}
-		if left -= int64(n) * int64(dtype.Size()); left < 0 {
+		sizes[i] = int64(n) * int64(dtype.Size())
+		if total += sizes[i]; total > maxData {
 			return nil, fmt.Errorf("the data exceed the limit of %d bytes", int64(maxData))
 		}
-		text, err := a.readVerified(c.entry, int64(n)*int64(dtype.Size())+npyHeader)
-		if err != nil {
-			return nil, fmt.Errorf("data %q: %w", c.Name, err)
-		}
-		parsed, err := datafile.Parse(c.File, text)
-		if err != nil {
-			return nil, fmt.Errorf("data %q: %w", c.Name, err)
-		}
-		x, err := Encode(model.ColumnInfo{Name: c.Name, DType: c.DType, Shape: c.Shape}, &parsed[0])
-		if err != nil {
-			return nil, err
-		}
-		out = append(out, x)
 	}
-	return out, nil
+	threads := runtime.GOMAXPROCS(0)
+	if !datafile.Fits(total, 0) { // read must then see what the earlier arrays have left
+		threads = 1
+	}
+	out := slices.Grow([]model.Column(nil), len(list))[:len(list)]
+	err := concurrent.For(threads, len(list), func(_, i int) (err error) {
+		out[i], err = a.column(&list[i], sizes[i])
+		return err
+	})
+	return out, err
+}
+
+// npyTypes are NumPy's names of the types for which every bit pattern in a file is an element of a column.
+var npyTypes = map[tensor.DType]string{tensor.F64: "<f8", tensor.F32: "<f4", tensor.I64: "<i8", tensor.I32: "<i4", tensor.U32: "<u4"}
+
+// column reads an array whose elements take size bytes. It converts them only if the file has another type or order.
+func (a archive) column(c *column, size int64) (model.Column, error) {
+	text, err := a.readVerified(c.entry, size+npyHeader)
+	if err != nil {
+		return model.Column{}, fmt.Errorf("data %q: %w", c.Name, err)
+	}
+	dtype := tensor.ParseDType(c.DType)
+	if elements := columnar.NPYElements(text, npyTypes[dtype], c.Shape); elements != nil {
+		return model.Column{Name: c.Name, DType: dtype, Shape: slices.Clone(c.Shape), Bytes: elements}, nil
+	}
+	parsed, err := datafile.Parse(c.File, text)
+	if err != nil {
+		return model.Column{}, fmt.Errorf("data %q: %w", c.Name, err)
+	}
+	return Encode(model.ColumnInfo{Name: c.Name, DType: c.DType, Shape: c.Shape}, &parsed[0])
 }
 
 // Encode converts an array read from a file to the column that a manifest describes. Shape and type must match.

@@ -10,6 +10,7 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -117,6 +118,26 @@ func TestParse(t *testing.T) {
 	}
 	if b.Manifest.Dimension != 1 || b.Manifest.Sites[0].UnconstrainedSize != 1 || b.Constrain.Out[0].Name != "x" {
 		t.Errorf("manifest %+v", b.Manifest)
+	}
+}
+
+// TestUnconvertedData checks that an array whose bytes are taken as they are gives the same column as one that is converted.
+func TestUnconvertedData(t *testing.T) {
+	var columns [][]model.Column
+	for _, data := range []string{npy("<f8", "(2,)     ", 1.5, -2.0), npy("<f4", "(2,)", float32(1.5), float32(-2))} {
+		if columns == nil && len(data)%8 != 0 {
+			t.Fatalf("the first file has %d bytes, so its elements are not aligned", len(data))
+		}
+		e := entries()
+		e["data/0.npy"] = data
+		m, err := dreyfile.Parse(pack(t, e))
+		if err != nil {
+			t.Fatal(err)
+		}
+		columns = append(columns, m.Columns)
+	}
+	if !reflect.DeepEqual(columns[0], columns[1]) {
+		t.Errorf("columns %v, and %v after conversion", columns[0], columns[1])
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"io"
 	"math"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -27,6 +28,33 @@ func ParseNPY(path string, data []byte) (column.Columns, error) {
 	}
 	c.Name = name
 	return column.AsArrays(column.Columns{c}, nil)
+}
+
+// NPYElements returns the part of a .npy file that holds its elements, if it is a row-major array of the given type, such
+// as "<f8", and shape, and they are aligned. For any other file, and for a scalar or an empty array, it returns nil.
+func NPYElements(data []byte, descr string, shape []int) []byte {
+	text, body, err := npySplit(data)
+	if err != nil || len(shape) == 0 || len(body) == 0 {
+		return nil
+	}
+	h, err := npyParseHeader(text)
+	if err != nil || h.descr != descr || h.fortran || !slices.Equal(h.shape, shape) {
+		return nil
+	}
+	_, size, _, err := npyType(descr)
+	if err != nil || (len(data)-len(body))%size != 0 {
+		return nil
+	}
+	for _, length := range shape {
+		if length == 0 || size > len(body)/length {
+			return nil
+		}
+		size *= length
+	}
+	if size != len(body) {
+		return nil
+	}
+	return slices.Clip(body)
 }
 
 // ParseNPZ reads the arrays of a zip archive, named after its entries.
