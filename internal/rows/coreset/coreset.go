@@ -136,19 +136,36 @@ func (c *Coreset) rake() {
 	if s == nil {
 		return
 	}
+	var margins []margin
+	for variable, labels := range s.labels(c.Columns) {
+		m := margin{labels: slices.Clone(labels), absent: slices.Clone(s.Sizes[variable])}
+		for _, label := range labels {
+			m.absent[label]--
+		}
+		margins = append(margins, m)
+	}
 	for range rakingSweeps {
-		for variable, labels := range s.labels(c.Columns) {
-			absent := slices.Clone(s.Sizes[variable])
-			represented := make([]float64, len(absent))
-			for row, label := range labels {
-				absent[label]--
-				represented[label] += c.Weights[row] - 1
-			}
-			for row, label := range labels {
-				if represented[label] > 0 {
-					c.Weights[row] = 1 + (c.Weights[row]-1)*float64(absent[label])/represented[label]
-				}
-			}
+		for _, m := range margins {
+			m.scale(c.Weights)
+		}
+	}
+}
+
+// margin is one variable of a coreset.
+type margin struct {
+	labels []int32 // the stratum of each row
+	absent []int   // by stratum, the table's rows that are not in the coreset
+}
+
+// scale makes the weights add up to the size of each stratum.
+func (m margin) scale(weights []float64) {
+	represented := make([]float64, len(m.absent))
+	for row, label := range m.labels {
+		represented[label] += weights[row] - 1
+	}
+	for row, label := range m.labels {
+		if represented[label] > 0 {
+			weights[row] = 1 + (weights[row]-1)*float64(m.absent[label])/represented[label]
 		}
 	}
 }
