@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
@@ -77,6 +78,8 @@ func (p *Sampler) sample(form *model.Reduced) (err error) {
 // likelihood returns the model in the form of the plan.
 func (b *builder) likelihood() (*model.Reduced, error) {
 	switch {
+	case b.Form == plan.InChains && engines.OnDevice(b.Engines.Main): // SuitDevice would discard the arranged rows
+		return b.base, nil
 	case b.Form == plan.InChains:
 		return b.inChains()
 	case b.Form == plan.SharedRows:
