@@ -143,6 +143,9 @@ func (a *Array) Draw(dst []float64, chain, draw int) error {
 	return a.r.steady(func(l *layout) error {
 		b := l.find(a.phase, chain, int64(draw))
 		row := b.at(chain) + draw - int(b.first)
+		if b.table == nil && a.r.isWide(a.col) {
+			return a.r.readRow(dst, b, a.col, row)
+		}
 		for i := range dst {
 			s, err := a.r.strip(b, a.col, i, false)
 			if err != nil {

@@ -59,9 +59,10 @@ func (b *buffer) batches(out []rows, chain int, cols []column) []rows {
 	return out
 }
 
-// empty discards the buffered rows, which are now durable. A buffer that has grown releases its memory.
+// empty discards the buffered rows, which are now durable. A buffer that has grown releases its memory. So does one that
+// has had no row since the last segment: one row may exceed a chain's share, and most chains may have ended.
 func (b *buffer) empty() {
-	if b.grown {
+	if b.grown || b.n == 0 {
 		b.cols, b.grown = nil, false
 	}
 	for i := range b.cols {

@@ -79,7 +79,7 @@ func (r *Reader) gather(ctx context.Context, buffer []float64, phase Phase, draw
 				return err
 			}
 		}
-		return r.copyExtents(ctx, stored[tables:], wanted, out, draws)
+		return r.copySegments(ctx, stored[tables:], wanted, out, draws)
 	})
 	if err != nil {
 		return nil, err

@@ -111,3 +111,72 @@ func TestElementsOfWideRows(t *testing.T) {
 	defer r.Close()
 	checkElements(t, r)
 }
+
+// TestWideColumns compares the columns that are read by system calls with their mapped files.
+func TestWideColumns(t *testing.T) {
+	const draws, width = 2*stretchRows + 5, wideRow / 8
+	dir, run := t.TempDir(), testRun(2, 0, draws)
+	run.Schema.Sites = append(run.Schema.Sites,
+		Site{Name: "wide", Shape: []int{width}, DType: F64, Kind: Deterministic},
+		Site{Name: "counts", Shape: []int{width}, DType: I32, Kind: Deterministic})
+	w, err := Create(dir, run, nil, false, Options{BufferBytes: 2 * (stretchRows + 2) * run.Schema.RowBytes()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(fakeSampler{draws: draws, flush: math.MaxInt}.run(w), w.Close()); err != nil {
+		t.Fatal(err)
+	}
+	r, err := Open(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Close()
+	if !r.isWide(len(r.cols)-1) || len(r.numbers) < 2 {
+		t.Fatalf("%d segments with rows of %d bytes", len(r.numbers), run.Schema.RowBytes())
+	}
+	checkElements(t, r)
+	for _, site := range []string{"wide", "counts"} {
+		a, err := r.Draws(site, Sampling)
+		if err != nil {
+			t.Fatal(err)
+		}
+		scattered := []Element{{site, width - 1}, {site, 3}, {site, 100}, {site, 3}, {site, 2 * maxGap}}
+		got, err := r.Elements(t.Context(), Sampling, draws, scattered)
+		if err != nil {
+			t.Fatal(err)
+		}
+		row := make([]float64, width)
+		for draw := range draws {
+			if err := a.Draw(row, 1, draw); err != nil {
+				t.Fatal(err)
+			}
+			for i, e := range scattered {
+				want := math.Float64bits(a.At(1, draw, e.Index))
+				if math.Float64bits(got[i][1][draw]) != want || math.Float64bits(row[e.Index]) != want {
+					t.Fatalf("%v of draw %d is %v, and %v in its row, want %v", e, draw, got[i][1][draw], row[e.Index], math.Float64frombits(want))
+				}
+			}
+		}
+	}
+}
+
+// TestEndedChainsHoldNoRows checks that a writer's memory doesn't grow with the chains if one row exceeds a chain's share.
+func TestEndedChainsHoldNoRows(t *testing.T) {
+	const chains, draws = 20, 3
+	run := testRun(chains, 0, draws)
+	w, err := Create(t.TempDir(), run, nil, false, Options{BufferBytes: 2 * run.Schema.RowBytes()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer w.Close()
+	for i := range chains * draws {
+		if err := w.Append(fakeRow(&run.Schema, i/draws, Sampling, int64(i%draws))); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for c, b := range w.chains[:chains-2] {
+		if b.cols != nil {
+			t.Errorf("chain %d still has a buffer", c)
+		}
+	}
+}

@@ -21,7 +21,7 @@ type mapped struct {
 	recs    []*arrow.Batch // their values lie in the mapped file
 	starts  []int          // number of each batch's first row in the segment
 	sums    [][]rowSum     // checksums per batch; nil for files from earlier versions
-	bytes   int            // of the file
+	data    []byte         // the file
 	release func()
 }
 
@@ -32,7 +32,7 @@ func openSegment(path string, schema *arrow.Schema, salvage bool) (m *mapped, er
 	if err != nil {
 		return nil, err
 	}
-	m = &mapped{path: path, schema: schema, bytes: len(data), release: release}
+	m = &mapped{path: path, schema: schema, data: data, release: release}
 	if err := m.load(data); err != nil {
 		err = fmt.Errorf("%s is damaged, or not a segment of this run: %w", path, err)
 		if salvage {

@@ -43,6 +43,9 @@ type Reader struct {
 	open   []*mapped  // the least recently used first
 	mapped int        // their total size in bytes
 	tables tables
+
+	starts map[extentColumn]int64 // cache of startOf
+	row    []byte                 // readRow reuses it
 }
 
 // Open opens a run directory. A directory without segments is a run with no draws.
@@ -188,18 +191,20 @@ func (r *Reader) segment(n int) (*mapped, error) {
 		return nil, err
 	}
 	m.number = n
-	r.open, r.mapped = append(r.open, m), r.mapped+m.bytes
+	r.open, r.mapped = append(r.open, m), r.mapped+len(m.data)
 	limit := maxMappedBytes
-	if r.run.Schema.RowBytes() >= wideRow {
+	if r.hasWideRows() {
 		limit = wideMappedBytes
 	}
 	for len(r.open) > 1 && (len(r.open) > maxMapped || r.mapped > limit) {
-		r.mapped -= r.open[0].bytes
+		r.mapped -= len(r.open[0].data)
 		r.open[0].release()
 		r.open = slices.Delete(r.open, 0, 1)
 	}
 	return m, nil
 }
+
+func (r *Reader) hasWideRows() bool { return r.run.Schema.RowBytes() >= wideRow }
 
 // view returns the values of a column in a block's rows. The caller holds mu for as long as it uses them.
 func (r *Reader) view(b *extent, col int) (view, error) {
