@@ -127,7 +127,7 @@ test-windows: ## formulas, Stan, resuming, Ctrl-C, the CmdStan directory and a c
 test-xla: ## install XLA's CPU plugin and run the XLA tests
 	bin/$(DREY) xla install cpu --yes
 	DREY_REQUIRE=xla go run ./internal/dev/gotest $(TIMEOUT) ./internal/engine/xla/... ./pkg/tensor/linalg ./integration/xla
-	DREY_REQUIRE=xla go run ./internal/dev/gotest $(TIMEOUT) -run XLA ./pkg/ode ./internal/run/local $(SAMPLER:%=%/...) ./internal/view/devicebench ./integration/cluster ./integration/kubernetes
+	DREY_REQUIRE=xla go run ./internal/dev/gotest $(TIMEOUT) -run XLA ./pkg/ode ./internal/analysis/perdraw ./internal/run/local $(SAMPLER:%=%/...) ./internal/view/devicebench ./integration/cluster ./integration/kubernetes
 
 # One case of each kind that is quick to compile. CASES=. runs them all.
 GPU_BENCH = DREY_XLA_VIRTUAL_DEVICES=1 $(or $(PYTHON),python3) -B -m bench.gpu --engine xla:cpu --tiny --out bin/gpu-bench

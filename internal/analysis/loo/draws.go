@@ -6,9 +6,8 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/analysis/perdraw"
 	"github.com/drey-sampler/drey/internal/analysis/results"
-	"github.com/drey-sampler/drey/internal/execute/compiled"
-	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/store"
 )
@@ -43,7 +42,7 @@ func (s *Source) Draws(ctx context.Context, d results.Draws, dir string) (result
 	run.Seconds, run.Counts, run.Created = store.Seconds{}, store.RunCounts{}, time.Now().UTC().Format(time.RFC3339)
 	run.SetChecks(&store.Run{})
 	run.ModeSearch = nil
-	run.Settings = store.Settings{Chains: e.chains, Draws: e.draws, Thin: run.Settings.Thin, Precision: run.Settings.Precision, Engine: engines.Wasm}
+	run.Settings = store.Settings{Chains: e.chains, Draws: e.draws, Thin: run.Settings.Thin, Precision: run.Settings.Precision, Engine: e.engine.Name()}
 	if dir == "" {
 		m := results.NewMemory(run)
 		err := e.write(ctx, sites, elements, func() chain.Sink { return m })
@@ -64,27 +63,35 @@ func (s *Source) Draws(ctx context.Context, d results.Draws, dir string) (result
 	return results.Open(dir)
 }
 
+// maxBatchBytes is the size from which a chain's log densities are handed over, a resource bound.
+const maxBatchBytes = 4 << 20
+
 // write sends the log densities of the given elements of each site to one sink per chain, in order.
 func (e *evaluation) write(ctx context.Context, sites []store.Site, elements [][]int, to func() chain.Sink) error {
 	sinks, batches := make([]chain.Sink, e.chains), make([]chain.Batch, e.chains)
 	for c := range batches {
 		sinks[c], batches[c] = to(), chain.Batch{Chain: c, Values: make([][]byte, len(sites))}
 	}
-	return e.each(ctx, e.draws, 1, func(c, draw int, densities *compiled.Evaluator) error {
-		b := &batches[c]
+	return e.each(ctx, e.draws, 1, func(c, draw int, densities perdraw.Lane) error {
+		b, held := &batches[c], 0
 		for i := range sites {
 			size, raw := sites[i].DType.Size(), densities.Raw(i)
 			for _, at := range elements[i] {
 				b.Values[i] = append(b.Values[i], raw[at*size:(at+1)*size]...)
 			}
+			held += len(b.Values[i])
 		}
-		if b.Len++; b.Len < drawsPerTask && draw < e.draws-1 {
+		isLast := draw == e.draws-1
+		if b.Len++; b.Len < drawsPerTask && held < maxBatchBytes && !isLast {
 			return nil
 		}
 		err := sinks[c].Append(b)
 		b.First, b.Len = b.First+int64(b.Len), 0
 		for i := range b.Values {
 			b.Values[i] = b.Values[i][:0]
+		}
+		if isLast {
+			b.Values, sinks[c] = nil, nil // only the chains in progress hold memory
 		}
 		return err
 	})

@@ -7,6 +7,7 @@ import (
 	"runtime"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/analysis/perdraw"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/internal/execute/compiled"
@@ -18,7 +19,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// drawsPerTask is the number of draws that a thread takes at a time.
+// drawsPerTask is the number of draws that a thread on the host takes at a time.
 const drawsPerTask = 64
 
 // evaluation computes the log densities of sites for the draws of a run.
@@ -29,7 +30,7 @@ type evaluation struct {
 	chains  int
 	draws   int // of each chain
 	density *tensor.Func
-	threads []*thread
+	threads []*perdraw.Batch
 }
 
 func (s *Source) evaluation(d results.Draws, sites ...int) (*evaluation, error) {
@@ -46,73 +47,60 @@ func (s *Source) evaluate(d results.Draws, places []int) (*evaluation, error) {
 	if err != nil {
 		return nil, err
 	}
+	return s.startPasses(d, f, 1)
+}
+
+// startPasses is start for some passes over all draws. It uses the run's device if that pays, and otherwise all cores.
+func (s *Source) startPasses(d results.Draws, f *tensor.Func, passes int) (*evaluation, error) {
+	e, err := s.start(d, f, 0)
+	if err != nil {
+		return nil, err
+	}
+	work := perdraw.Work{Program: f, Varying: 1, Chains: e.chains, Draws: e.draws, Passes: passes}
+	device, threads := perdraw.OnDevice(plan.LocalEngine(d.Run()), work)
+	if e.useDevice(device, threads) {
+		return e, nil
+	}
 	return s.start(d, f, runtime.GOMAXPROCS(0))
 }
 
-// start starts an evaluation of f, which has the same parameters as the source's program, on at most threads threads.
+// useDevice gives the data to the threads of a device, and takes those for which it has room. It reports whether there are any.
+func (e *evaluation) useDevice(device engine.Engine, threads []*perdraw.Batch) bool {
+	for i, t := range threads {
+		if t.Evaluator.PutColumns(1, e.source.columns) != nil {
+			_ = perdraw.Close(threads[i:]) // they have computed nothing
+			break
+		}
+		e.engine, e.threads = device, threads[:i+1]
+	}
+	return len(e.threads) > 0
+}
+
+// start starts an evaluation of f, which has the same parameters as the source's program, on at most threads threads of the host.
 func (s *Source) start(d results.Draws, f *tensor.Func, threads int) (*evaluation, error) {
-	e := &evaluation{source: s, chains: d.Run().Settings.Chains, draws: d.Len(store.Sampling), density: f}
+	e := &evaluation{source: s, engine: engines.Host(), chains: d.Run().Settings.Chains, draws: d.Len(store.Sampling), density: f}
 	if e.draws == 0 {
 		return nil, errNoDraws
 	}
 	var err error
-	if e.engine, err = engines.OpenFor(engines.LOO, plan.LocalEngine(d.Run())); err != nil {
-		return nil, err
-	}
 	if e.latent, err = s.latent(d); err != nil {
 		return nil, err
 	}
 	n := min(threads, (e.chains*e.draws+drawsPerTask-1)/drawsPerTask)
-	for range n {
+	for len(e.threads) < n {
 		t, err := e.newThread()
 		if err != nil {
 			return nil, errors.Join(err, e.close())
 		}
-		e.threads = append(e.threads, t)
+		if e.threads = append(e.threads, t); len(e.threads) == 1 && n > 1 {
+			n = min(n, t.Threads())
+		}
 	}
 	return e, nil
 }
 
-func (e *evaluation) close() error {
-	var err error
-	for _, t := range e.threads {
-		err = errors.Join(err, e.source.evaluators.put(e.density, e.source.digest, t.program))
-	}
-	return err
-}
-
-// each calls take with the log densities of each draw, one result per site. Threads call it concurrently, each for runs
-// of consecutive draws of a chain. share is this call's fraction of all the work.
-func (e *evaluation) each(ctx context.Context, consecutive int, share float64, take func(chain, draw int, densities *compiled.Evaluator) error) error {
-	parts := (e.draws + consecutive - 1) / consecutive
-	return concurrent.For(len(e.threads), e.chains*parts, func(worker, i int) error {
-		c, from := i/parts, i%parts*consecutive
-		t := e.threads[worker]
-		for d := from; d < min(from+consecutive, e.draws); d++ {
-			if err := ctx.Err(); err != nil {
-				return context.Cause(ctx)
-			}
-			err := t.run(c, d)
-			if err == nil {
-				err = take(c, d, t.program)
-			}
-			if err != nil {
-				return err
-			}
-			chain.AddProgress(ctx, share/float64(e.chains*e.draws))
-		}
-		return nil
-	})
-}
-
-// thread owns one compiled copy of the program.
-type thread struct {
-	e       *evaluation
-	program *compiled.Evaluator
-	values  []float64 // of all latent sites
-}
-
-func (e *evaluation) newThread() (*thread, error) {
+// newThread returns a compiled copy of the program on the host.
+func (e *evaluation) newThread() (*perdraw.Batch, error) {
 	program, err := e.source.evaluators.get(e.engine, e.density, e.source.digest)
 	if err != nil {
 		return nil, err
@@ -120,29 +108,82 @@ func (e *evaluation) newThread() (*thread, error) {
 	if err := program.PutColumns(1, e.source.columns); err != nil {
 		return nil, errors.Join(err, program.Close())
 	}
-	return &thread{e, program, make([]float64, tensor.NumElements(e.density.In[0].Shape))}, nil
+	return perdraw.Single(program, e.density.In[:1]), nil
 }
 
-// run evaluates the program for a draw.
-func (t *thread) run(c, d int) error {
-	if err := t.put(c, d); err != nil {
-		return err
+func (e *evaluation) close() error {
+	if engines.OnDevice(e.engine) {
+		return perdraw.Close(e.threads)
 	}
-	return t.program.Run()
+	var err error
+	for _, t := range e.threads {
+		err = errors.Join(err, e.source.evaluators.put(e.density, e.source.digest, t.Evaluator))
+	}
+	return err
 }
 
-// put passes the values of the latent sites in a draw to the program.
-func (t *thread) put(c, d int) error {
-	at := 0
-	for _, a := range t.e.latent {
+// taskDraws returns the number of draws that a thread should take at a time, if their order doesn't matter.
+func (e *evaluation) taskDraws() int {
+	if width := e.threads[0].Width; width > 1 {
+		return width
+	}
+	return drawsPerTask
+}
+
+// each calls take with the log densities of each draw, one result per site. Threads call it concurrently, each for runs
+// of consecutive draws of a chain. share is this call's fraction of all the work.
+func (e *evaluation) each(ctx context.Context, consecutive int, share float64, take func(chain, draw int, densities perdraw.Lane) error) error {
+	parts := (e.draws + consecutive - 1) / consecutive
+	return concurrent.For(len(e.threads), e.chains*parts, func(worker, i int) error {
+		c, from := i/parts, i%parts*consecutive
+		t, values := e.threads[worker], e.newValues()
+		end := min(from+consecutive, e.draws)
+		for first := from; first < end; first += t.Width {
+			if err := ctx.Err(); err != nil {
+				return context.Cause(ctx)
+			}
+			n := min(t.Width, end-first)
+			if err := e.run(t, values, c, first, n); err != nil {
+				return err
+			}
+			for lane := range n {
+				if err := take(c, first+lane, t.Lane(lane)); err != nil {
+					return err
+				}
+			}
+			chain.AddProgress(ctx, share*float64(n)/float64(e.chains*e.draws))
+		}
+		return nil
+	})
+}
+
+// newValues returns room for one draw of all latent sites.
+func (e *evaluation) newValues() []float64 {
+	return make([]float64, tensor.NumElements(e.density.In[0].Shape))
+}
+
+// read sets values, from newValues, to draw d of chain c.
+func (e *evaluation) read(values []float64, c, d int) error {
+	for _, a := range e.latent {
 		site := a.Site()
 		n := site.Size()
-		if err := a.Draw(t.values[at:at+n], c, d); err != nil {
+		if err := a.Draw(values[:n], c, d); err != nil {
 			return err
 		}
-		at += n
+		values = values[n:]
 	}
-	return t.program.PutFloats(0, t.values)
+	return nil
+}
+
+// run evaluates the program for n consecutive draws of chain c, one in each lane. It overwrites values, from newValues.
+func (e *evaluation) run(t *perdraw.Batch, values []float64, c, first, n int) error {
+	for lane := range n {
+		if err := e.read(values, c, first+lane); err != nil {
+			return err
+		}
+		t.Lane(lane).PutFloats(0, values)
+	}
+	return t.Run(n)
 }
 
 // constants evaluates results that don't depend on the draw.
@@ -184,11 +225,12 @@ func (e *evaluation) inferMask(counts []uint64, site int) error {
 	at := slices.IndexFunc(e.density.Out, func(p tensor.Param) bool { return p.Name == e.source.Sites()[site] })
 	matters := make([]bool, len(counts))
 	for _, draw := range []int{0, e.draws - 1} {
-		if err := e.threads[0].run(0, draw); err != nil {
+		if err := e.run(e.threads[0], e.newValues(), 0, draw, 1); err != nil {
 			return err
 		}
-		for i, x := range e.threads[0].program.Results()[at].Float64s() {
-			if x != 0 {
+		dtype, raw := e.density.Out[at].DType, e.threads[0].Lane(0).Raw(at)
+		for i := range matters {
+			if dtype.Float(raw[i*dtype.Size():]) != 0 {
 				matters[i] = true
 			}
 		}

@@ -7,10 +7,10 @@ import (
 	"runtime"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/analysis/perdraw"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/compiler/cost"
 	"github.com/drey-sampler/drey/internal/compiler/tile"
-	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
@@ -57,7 +57,7 @@ func (s *Source) passes(d results.Draws, at, held int) (*passes, error) {
 			return nil, err
 		}
 	}
-	p.evaluation, err = s.start(d, f, runtime.GOMAXPROCS(0))
+	p.evaluation, err = s.startPasses(d, f, (p.total+p.held-1)/p.held)
 	return p, err
 }
 
@@ -127,7 +127,7 @@ func (p *passes) moveTo(element int) (first int, err error) {
 	width := p.size / p.density.Out[0].Shape[0]
 	row := min(element, p.total-p.size) / width
 	for _, t := range p.threads {
-		err = errors.Join(err, t.program.Put(len(p.density.In)-1, binary.LittleEndian.AppendUint32(nil, uint32(row))))
+		err = errors.Join(err, t.Evaluator.Put(len(p.density.In)-1, binary.LittleEndian.AppendUint32(nil, uint32(row))))
 	}
 	return row * width, err
 }
@@ -138,7 +138,7 @@ func (p *passes) pass(ctx context.Context, elements []int, first int, relativeES
 	rows := make([][]float64, p.chains*p.draws)
 	p.buffer = slices.Grow(p.buffer[:0], len(rows)*len(elements))[:len(rows)*len(elements)]
 	dtype := p.density.Out[0].DType
-	err = p.each(ctx, drawsPerTask, share*evaluationShare, func(c, draw int, densities *compiled.Evaluator) error {
+	err = p.each(ctx, p.taskDraws(), share*evaluationShare, func(c, draw int, densities perdraw.Lane) error {
 		at, raw := c*p.draws+draw, densities.Raw(0)
 		row := p.buffer[at*len(elements) : (at+1)*len(elements)]
 		for k, i := range elements {

@@ -6,8 +6,8 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/analysis/perdraw"
 	"github.com/drey-sampler/drey/internal/analysis/results"
-	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -106,7 +106,7 @@ func (s *Scorer) Score(ctx context.Context, d results.Draws, elements []int) ([]
 	// A streaming log-sum-exp: sums[k] is the sum of the likelihoods divided by exp(largest[k]).
 	largest, sums := slices.Repeat([]float64{math.Inf(-1)}, len(elements)), make([]float64, len(elements))
 	dtype := s.program.Out[0].DType
-	err = e.each(ctx, e.draws, 0, func(_, _ int, densities *compiled.Evaluator) error {
+	err = e.each(ctx, e.draws, 0, func(_, _ int, densities perdraw.Lane) error {
 		raw := densities.Raw(0)
 		for k, i := range elements {
 			switch x := dtype.Float(raw[i*dtype.Size():]); {

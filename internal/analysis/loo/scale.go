@@ -38,7 +38,7 @@ func (k *priorChecker) isStandardDeviation(s *model.SiteInfo, element int) (_ bo
 		return false, err
 	}
 	defer func() { err = errors.Join(err, t.close()) }()
-	p := &probe{thread: t.threads[0], manifest: &k.bundle.Manifest}
+	p := &probe{terms: t, manifest: &k.bundle.Manifest}
 	if p.fallsLikeNormal(s, element) {
 		return true, p.err
 	}
@@ -52,18 +52,18 @@ func (k *priorChecker) isStandardDeviation(s *model.SiteInfo, element int) (_ bo
 
 // probe evaluates a log likelihood in a run's first draw, with some values changed.
 type probe struct {
-	thread   *thread
+	terms    *terms
 	manifest *model.Manifest
 	err      error // after which it returns NaN
 }
 
 // at returns the log likelihood after change has modified the values of the latent sites, which it gets by name.
 func (p *probe) at(change func(values map[string][]float64)) float64 {
-	t := p.thread
-	if p.err = errors.Join(p.err, t.put(0, 0)); p.err != nil {
+	thread, draw := p.terms.threads[0], p.terms.newValues()
+	if p.err = errors.Join(p.err, p.terms.read(draw, 0, 0)); p.err != nil {
 		return math.NaN()
 	}
-	values, rest := map[string][]float64{}, t.values
+	values, rest := map[string][]float64{}, draw
 	for _, s := range p.manifest.Sites {
 		if s.IsLatent() {
 			size := tensor.NumElements(s.Shape)
@@ -72,10 +72,11 @@ func (p *probe) at(change func(values map[string][]float64)) float64 {
 		}
 	}
 	change(values)
-	if p.err = errors.Join(t.program.PutFloats(0, t.values), t.program.Run()); p.err != nil {
+	thread.Lane(0).PutFloats(0, draw)
+	if p.err = thread.Run(1); p.err != nil {
 		return math.NaN()
 	}
-	return t.e.density.Out[0].DType.Float(t.program.Raw(0))
+	return p.terms.density.Out[0].DType.Float(thread.Lane(0).Raw(0))
 }
 
 // fallsLikeNormal reports whether the log likelihood of an element x is a − n log x − S/x². At values x, r·x, r²·x, …, second

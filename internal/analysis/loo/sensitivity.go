@@ -6,12 +6,13 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/analysis/perdraw"
 	"github.com/drey-sampler/drey/internal/analysis/results"
-	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/store"
+	"github.com/drey-sampler/drey/internal/verdict"
 	"github.com/drey-sampler/drey/internal/version"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -71,9 +72,9 @@ func Sensitivities(ctx context.Context, m modeldata.Model, d results.Draws, prio
 	defer e.close()
 	n := e.chains * e.draws
 	parts := [2][]float64{make([]float64, n), make([]float64, n)}
-	if err := e.each(ctx, drawsPerTask, 1, func(c, draw int, densities *compiled.Evaluator) error {
-		for i, x := range densities.Results() {
-			parts[i][c*e.draws+draw] = x.Float64s()[0]
+	if err := e.each(ctx, e.taskDraws(), 1, func(c, draw int, densities perdraw.Lane) error {
+		for i, p := range e.density.Out {
+			parts[i][c*e.draws+draw] = p.DType.Float(densities.Raw(i))
 		}
 		return nil
 	}); err != nil {
@@ -89,21 +90,16 @@ func Sensitivities(ctx context.Context, m modeldata.Model, d results.Draws, prio
 		if site.Kind != store.Latent && site.Kind != store.Deterministic {
 			continue
 		}
-		a, err := d.Site(site.Name, store.Sampling)
+		labels := store.Labels(site)
+		err := verdict.EachBatch(ctx, d, verdict.ElementsOf([]store.Site{site}), e.draws, func(first int, batch [][][]float64) error {
+			for k, chains := range batch {
+				name, x := labels[first+k], slices.Concat(chains...)
+				out = append(out, Sensitivity{name, prior.Sensitivity(x), likelihood.Sensitivity(x), checkOf(d, site.Name, name)})
+			}
+			return nil
+		})
 		if err != nil {
-			return nil, err
-		}
-		values, row := make([][]float64, site.Size()), make([]float64, site.Size())
-		for i := range n {
-			if err := a.Draw(row, i/e.draws, i%e.draws); err != nil {
-				return nil, fmt.Errorf("site %q: %w", site.Name, err)
-			}
-			for k, x := range row {
-				values[k] = append(values[k], x)
-			}
-		}
-		for k, name := range store.Labels(site) {
-			out = append(out, Sensitivity{name, prior.Sensitivity(values[k]), likelihood.Sensitivity(values[k]), checkOf(d, site.Name, name)})
+			return nil, fmt.Errorf("site %q: %w", site.Name, err)
 		}
 	}
 	return out, nil

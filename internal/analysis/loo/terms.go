@@ -75,16 +75,16 @@ func (s *Source) useSufficientStatistics() error {
 
 // evaluate returns each sum in n evenly spaced draws, chain after chain: [sum][draw].
 func (t *terms) evaluate(ctx context.Context, n int) ([][]float64, error) {
-	out, thread := make([][]float64, len(t.density.Out)), t.threads[0]
+	out, thread, values := make([][]float64, len(t.density.Out)), t.threads[0], t.newValues()
 	for _, draw := range evenly(t.chains*t.draws, n) {
 		if ctx.Err() != nil {
 			return nil, context.Cause(ctx)
 		}
-		if err := thread.run(draw/t.draws, draw%t.draws); err != nil {
+		if err := t.run(thread, values, draw/t.draws, draw%t.draws, 1); err != nil {
 			return nil, err
 		}
 		for i, p := range t.density.Out {
-			out[i] = append(out[i], p.DType.Float(thread.program.Raw(i)))
+			out[i] = append(out[i], p.DType.Float(thread.Lane(0).Raw(i)))
 		}
 	}
 	for _, logs := range out {

@@ -16,6 +16,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/store"
+	"github.com/drey-sampler/drey/internal/version"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
@@ -152,12 +153,17 @@ func (d *directory) keepSource(m modeldata.Model) {
 
 // store makes the draws and writes them, replacing earlier ones.
 func (p *predictor) store(ctx context.Context, to directory, notice func(line string)) (results.Draws, error) {
-	w, err := store.Create(to.path, to.run, to.copies, true, store.Options{})
+	threads, err := p.open()
 	if err != nil {
 		return nil, err
 	}
+	to.run.Versions, to.run.Settings.Engine = version.Of(p.engine), p.engine.Name()
+	w, err := store.Create(to.path, to.run, to.copies, true, store.Options{})
+	if err != nil {
+		return nil, errors.Join(err, threads.close())
+	}
 	begin := time.Now()
-	cause := p.run(ctx, func() chain.Sink { return results.NewRowWriter(w) })
+	cause := errors.Join(p.run(ctx, threads, func() chain.Sink { return results.NewRowWriter(w) }), threads.close())
 	state := store.Done
 	if cause != nil {
 		state = store.Failed

@@ -1,25 +1,23 @@
 package predict
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
-	"runtime"
 	"slices"
 	"time"
 
 	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/engine"
-	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/store"
-	"github.com/drey-sampler/drey/internal/system/concurrent"
+	"github.com/drey-sampler/drey/internal/system/freemem"
+	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/internal/version"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -66,8 +64,15 @@ func Bind(d results.Draws, m modeldata.Model) (*Bound, error) {
 }
 
 func (p *predictor) inMemory(ctx context.Context, m modeldata.Model) (results.Draws, error) {
+	if err := p.checkMemory(); err != nil {
+		return nil, err
+	}
+	threads, err := p.open()
+	if err != nil {
+		return nil, err
+	}
 	mem := results.NewMemory(p.describe(m))
-	if err := p.run(ctx, func() chain.Sink { return mem }); err != nil {
+	if err := errors.Join(p.run(ctx, threads, func() chain.Sink { return mem }), threads.close()); err != nil {
 		return nil, err
 	}
 	p.reportNaN(m.Notice)
@@ -75,9 +80,32 @@ func (p *predictor) inMemory(ctx context.Context, m modeldata.Model) (results.Dr
 	return mem, nil
 }
 
+// checkMemory returns an error unless all draws fit in the free memory.
+func (p *predictor) checkMemory() error {
+	draws := p.from.Chains * p.from.Draws
+	need := int64(draws) * int64(p.drawBytes())
+	if free := freeMemory(need); need > free {
+		return fmt.Errorf("%d predictive draws take %s of memory, and %s are free: predict fewer rows at a time, or store the draws in a directory",
+			draws, phrase.Bytes(need), phrase.Bytes(free))
+	}
+	return nil
+}
+
+// freeMemory is freemem.For. Tests replace it.
+var freeMemory = freemem.For
+
+// drawBytes returns the size of the stored sites in one draw.
+func (p *predictor) drawBytes() (bytes int) {
+	for i := range p.sites {
+		bytes += p.sites[i].Size() * p.sites[i].DType.Size()
+	}
+	return bytes
+}
+
 // predictor runs a predictive program: model.Bundle.Predictive for each posterior draw, or model.Bundle.Prior.
 type predictor struct {
-	engine    engine.Engine
+	engine    engine.Engine // the host's, unless open has chosen the device
+	sampledOn string        // the name of the engine that made the run
 	bundle    *model.Bundle
 	program   *tensor.Func
 	columns   []model.Column
@@ -104,27 +132,22 @@ func newPosterior(d results.Draws, m modeldata.Model, rows *NewRows, likely bool
 type verified struct {
 	draws  results.Draws
 	model  modeldata.Model
-	engine engine.Engine
 	bundle *model.Bundle
 }
 
 // verify compiles m, and checks that it made d.
 func verify(d results.Draws, m modeldata.Model, likely bool) (*verified, error) {
 	run := d.Run()
-	eng, err := engines.OpenFor(engines.Predict, plan.LocalEngine(run))
-	if err != nil {
-		return nil, err
-	}
 	options := plan.OptionsOf(run)
 	options.MostLikely = likely
 	b, err := model.Compile(m.Model, options)
 	if err != nil {
 		return nil, err
 	}
-	if err := loo.CheckModel(m, run, b, version.Of(eng)); err != nil {
+	if err := loo.CheckModel(m, run, b, version.Of(engines.Host())); err != nil {
 		return nil, fmt.Errorf("predictive draws can't be made: %w", err)
 	}
-	return &verified{draws: d, model: m, engine: eng, bundle: b}, nil
+	return &verified{draws: d, model: m, bundle: b}, nil
 }
 
 // predictor returns a predictor for rows, or if that is nil for the model's own.
@@ -144,7 +167,8 @@ func (v *verified) predictor(rows *NewRows) (_ *predictor, err error) {
 	if b.Predictive == nil {
 		return nil, fmt.Errorf("predictive draws can't be made: %s", b.Manifest.Unavailable["predictive"])
 	}
-	p := &predictor{engine: v.engine, bundle: b, program: b.Predictive, columns: columns, stride: 1, from: run.Settings, seed: run.Seed}
+	p := &predictor{engine: engines.Host(), bundle: b, program: b.Predictive, columns: columns, stride: 1, from: run.Settings, seed: run.Seed}
+	p.sampledOn = plan.LocalEngine(run)
 	p.from.Draws = d.Len(store.Sampling)
 	p.first, p.step = run.Settings.Warmup+run.Settings.Thin-1, run.Settings.Thin
 	for _, site := range b.Manifest.Sites {
@@ -192,15 +216,11 @@ func newPrior(m modeldata.Model, engineName string, chains, draws int, seed uint
 	if chains < 1 || draws < 0 {
 		return nil, fmt.Errorf("%d chains of %d prior draws", chains, draws)
 	}
-	eng, err := engines.OpenFor(engines.Predict, engineName)
-	if err != nil {
-		return nil, err
-	}
 	b, err := model.CompilePrior(m.Model)
 	if err != nil {
 		return nil, err
 	}
-	p := &predictor{engine: eng, bundle: b, program: b.Prior, columns: m.Columns, seed: seed, step: 1}
+	p := &predictor{engine: engines.Host(), sampledOn: engineName, bundle: b, program: b.Prior, columns: m.Columns, seed: seed, step: 1}
 	p.from = store.Settings{Chains: chains, Draws: draws, Thin: 1}
 	return p, p.describeSites()
 }
@@ -262,132 +282,4 @@ func (p *predictor) labelMatrixColumns(data []model.Column) {
 			site.Coords[c.Name] = names
 		}
 	}
-}
-
-// run makes the draws of all chains in parallel. Each chain appends to a sink from to.
-func (p *predictor) run(ctx context.Context, to func() chain.Sink) error {
-	return concurrent.For(runtime.GOMAXPROCS(0), p.from.Chains, func(_, i int) error {
-		t, err := p.newThread()
-		if err != nil {
-			return err
-		}
-		return errors.Join(t.chain(ctx, i, to()), t.close())
-	})
-}
-
-// Draws are handed over in batches of at most this many, and of about this size.
-const (
-	maxBatchDraws = 256
-	maxBatchBytes = 4 << 20
-)
-
-// predictThread makes the draws of a chain.
-type predictThread struct {
-	p           *predictor
-	draw        *compiled.Evaluator
-	unconstrain *compiled.Evaluator // nil for the prior
-	values      [][]float64         // of the latent sites
-	batch       chain.Batch
-	capacity    int // of the batch, in draws
-}
-
-func (p *predictor) newThread() (*predictThread, error) {
-	t := &predictThread{p: p}
-	var err error
-	if t.draw, err = compiled.NewEvaluator(p.engine, p.program, p.columns...); err != nil {
-		return nil, err
-	}
-	if p.posterior != nil && p.bundle.Unconstrain == nil {
-		t.allocate(p.program.In)
-	} else if p.posterior != nil {
-		if t.unconstrain, err = compiled.NewEvaluator(p.engine, p.bundle.Unconstrain, p.columns...); err != nil {
-			return nil, errors.Join(err, t.close())
-		}
-		t.allocate(p.bundle.Unconstrain.In)
-	}
-	row := 1
-	for i := range p.sites {
-		row += p.sites[i].Size() * p.sites[i].DType.Size()
-	}
-	t.capacity = min(max(maxBatchBytes/row, 1), maxBatchDraws)
-	for i := range p.sites {
-		t.batch.Values = append(t.batch.Values, make([]byte, 0, t.capacity*p.sites[i].Size()*p.sites[i].DType.Size()))
-	}
-	return t, nil
-}
-
-// allocate makes buffers for one draw of each latent site, which are the first parameters of a program.
-func (t *predictThread) allocate(in []tensor.Param) {
-	for i := range t.p.posterior {
-		t.values = append(t.values, make([]float64, tensor.NumElements(in[i].Shape)))
-	}
-}
-
-func (t *predictThread) close() error { return errors.Join(t.draw.Close(), t.unconstrain.Close()) }
-
-// chain makes the draws of chain c.
-func (t *predictThread) chain(ctx context.Context, c int, to chain.Sink) error {
-	b := &t.batch
-	b.Chain = c
-	for d := range t.p.from.Draws {
-		if err := ctx.Err(); err != nil {
-			return context.Cause(ctx)
-		}
-		if err := t.predictDraw(c, d); err != nil {
-			return err
-		}
-		for i := range b.Values {
-			b.Values[i] = append(b.Values[i], t.draw.Raw(t.p.outputs[i])...)
-		}
-		if b.Len++; b.Len < t.capacity && d < t.p.from.Draws-1 {
-			continue
-		}
-		chain.AddProgress(ctx, float64(b.Len)/float64(t.p.from.Draws*t.p.from.Chains))
-		if err := to.Append(b); err != nil {
-			return err
-		}
-		b.First, b.Len = b.First+int64(b.Len), 0
-		for i := range b.Values {
-			b.Values[i] = b.Values[i][:0]
-		}
-	}
-	return nil
-}
-
-// predictDraw makes draw d of chain c.
-func (t *predictThread) predictDraw(c, d int) error {
-	key := 0 // index of the seed among the program's parameters
-	if t.p.posterior != nil {
-		if err := t.putPosition(c, d*t.p.stride); err != nil {
-			return err
-		}
-		if key = 1; t.unconstrain == nil {
-			key = len(t.p.posterior)
-		}
-	}
-	err := t.draw.PutKey(key, t.p.seed, c, t.p.first+d*t.p.step)
-	if err == nil {
-		err = t.draw.Run()
-	}
-	if err == nil {
-		err = t.p.inspect(t.draw)
-	}
-	return err
-}
-
-// putPosition gives the program a posterior draw: unconstrained for the run's own rows, and as it is for new ones.
-func (t *predictThread) putPosition(c, d int) error {
-	to := cmp.Or(t.unconstrain, t.draw)
-	for i, a := range t.p.posterior {
-		if err := errors.Join(a.Draw(t.values[i], c, d), to.PutFloats(i, t.values[i])); err != nil {
-			return err
-		}
-	}
-	if t.unconstrain == nil {
-		return nil
-	}
-	if err := t.unconstrain.Run(); err != nil {
-		return err
-	}
-	return t.draw.Put(0, t.unconstrain.Raw(0))
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/internal/text/phrase"
+	"github.com/drey-sampler/drey/internal/verdict"
 	"github.com/drey-sampler/drey/pkg/diag"
 )
 
@@ -214,20 +215,7 @@ func statistics(ctx context.Context, d results.Draws, site store.Site, interval 
 
 // eachBatch passes the draws of a site to visit, as [element][chain][draw]. first is the index of the first element.
 func eachBatch(ctx context.Context, d results.Draws, site store.Site, visit func(first int, batch [][][]float64) error) error {
-	for first := 0; first < site.Size(); first += batchRows {
-		elements := make([]store.Element, min(batchRows, site.Size()-first))
-		for i := range elements {
-			elements[i] = store.Element{Site: site.Name, Index: first + i}
-		}
-		batch, err := d.Elements(ctx, store.Sampling, d.Len(store.Sampling), elements)
-		if err == nil {
-			err = visit(first, batch)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
+	return verdict.EachBatch(ctx, d, verdict.ElementsOf([]store.Site{site}), d.Len(store.Sampling), visit)
 }
 
 // byComponent splits the statistics of a matrix into a set for each of its columns.
@@ -248,10 +236,11 @@ func byComponent(all []Column, site store.Site) (out []Column) {
 	return out
 }
 
-const (
-	batchRows     = 256 // whose draws are in memory at a time
-	maxCategories = 12  // of a site without level names that still gets a column for each
-)
+// maxCategories is the most values for which a site without level names still gets a column for each.
+const maxCategories = 12
+
+// errNoCategories ends the count of a site's values early. Each value takes a column, and a count may have millions.
+var errNoCategories = errors.New("the values are not categories")
 
 // probabilities returns a column for each category of a site: for all levels if it has names, else for the values that
 // were drawn. It returns none if those are too many, or include NaN.
@@ -261,14 +250,13 @@ func probabilities(ctx context.Context, draws results.Draws, site store.Site, le
 	for value := range levels {
 		counts[float64(value)] = make([]float64, rows)
 	}
-	hasNaN := false
 	err := eachBatch(ctx, draws, site, func(first int, batch [][][]float64) error {
 		for i := range batch {
 			for _, x := range slices.Concat(batch[i]...) {
-				if hasNaN = hasNaN || math.IsNaN(x); hasNaN {
-					return nil
-				}
 				if counts[x] == nil {
+					if math.IsNaN(x) || (levels == nil && len(counts) == maxCategories) {
+						return errNoCategories
+					}
 					counts[x] = make([]float64, rows)
 				}
 				counts[x][first+i]++
@@ -276,11 +264,10 @@ func probabilities(ctx context.Context, draws results.Draws, site store.Site, le
 		}
 		return nil
 	})
-	if err != nil || hasNaN {
-		return nil, err
-	}
-	if levels == nil && len(counts) > maxCategories {
+	if errors.Is(err, errNoCategories) {
 		return nil, nil
+	} else if err != nil {
+		return nil, err
 	}
 	var out []Column
 	for _, value := range slices.Sorted(maps.Keys(counts)) {

@@ -5,7 +5,7 @@ import (
 	"math"
 	"sync/atomic"
 
-	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/analysis/perdraw"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -27,7 +27,7 @@ func newValidator(b *model.Bundle, program *tensor.Func) *validator {
 }
 
 // inspect checks one draw. It fails if a site cannot hold a value.
-func (d *validator) inspect(draw *compiled.Evaluator) error {
+func (d *validator) inspect(draw perdraw.Lane) error {
 	d.total.Add(1)
 	for i, out := range d.results {
 		site := d.bundle.Manifest.Site(out.Name)

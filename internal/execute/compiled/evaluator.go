@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"math"
+	"slices"
 	"time"
 
 	"github.com/drey-sampler/drey/internal/engine"
@@ -44,6 +46,8 @@ type Evaluator struct {
 	f       *tensor.Func
 	session *Session
 	raw     [][]byte
+
+	converted []byte // PutFloats reuses it
 }
 
 // NewEvaluator compiles a program, and binds its last parameters to the columns.
@@ -52,11 +56,33 @@ func NewEvaluator(eng engine.Engine, f *tensor.Func, columns ...dataset.Column) 
 	if err != nil {
 		return nil, err
 	}
+	return evaluatorOf(f, s), nil
+}
+
+func evaluatorOf(f *tensor.Func, s *Session) *Evaluator {
 	e := &Evaluator{f: f, session: s}
 	for _, p := range f.Out {
 		e.raw = append(e.raw, make([]byte, engine.SizeOf(p)))
 	}
-	return e, nil
+	return e
+}
+
+// Fork returns another Evaluator of the same program, with the columns that e was made with. It must be closed before e.
+func (e *Evaluator) Fork() (*Evaluator, error) {
+	s, err := e.session.Fork()
+	if err != nil {
+		return nil, err
+	}
+	return evaluatorOf(e.f, s), nil
+}
+
+// Bytes returns the memory of the Evaluator's session and results.
+func (e *Evaluator) Bytes() int64 {
+	bytes := e.session.Bytes()
+	for _, raw := range e.raw {
+		bytes += int64(len(raw))
+	}
+	return bytes
 }
 
 // Put sets a parameter's elements, little-endian. They persist across calls of Run.
@@ -64,7 +90,22 @@ func (e *Evaluator) Put(param int, data []byte) error { return e.session.Put(par
 
 // PutFloats is Put for numbers, which it converts to the parameter's type.
 func (e *Evaluator) PutFloats(param int, values []float64) error {
-	return e.Put(param, engine.Bytes(tensor.ArrayOf(e.f.In[param].DType, []int{len(values)}, values)))
+	e.converted = AppendFloats(e.converted[:0], e.f.In[param].DType, values)
+	return e.Put(param, e.converted)
+}
+
+// AppendFloats appends numbers as little-endian elements of a type.
+func AppendFloats(dst []byte, dtype tensor.DType, values []float64) []byte {
+	if dtype != tensor.F64 {
+		return append(dst, engine.Bytes(tensor.ArrayOf(dtype, []int{len(values)}, values))...)
+	}
+	const size = 8
+	at := len(dst)
+	dst = slices.Grow(dst, size*len(values))[:at+size*len(values)]
+	for i, x := range values {
+		binary.LittleEndian.PutUint64(dst[at+size*i:], math.Float64bits(x))
+	}
+	return dst
 }
 
 // PutColumns sets the parameters from first on.
