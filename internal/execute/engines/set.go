@@ -16,16 +16,14 @@ type Stage int
 
 // The stages.
 const (
-	Modes   Stage = iota // the searches for modes, and a regression map, which continues from the audit's sessions
-	MapFit               // the fit of another transport map, and its pilot chains
-	Checks               // the log densities of the check of the tails
-	LOO                  // the pointwise log likelihood, also for the check of the priors
-	Predict              // predictive draws
+	Modes  Stage = iota // the searches for modes, and a regression map, which continues from the audit's sessions
+	MapFit              // the fit of another transport map, and its pilot chains
+	Checks              // the log densities of the check of the tails
 )
 
 // onMain has the stages that follow the chains to their engine. The others stay on the host, although Modes, MapFit and Checks
 // leave a costly density to a device: see plan.ExploresOnDevice.
-var onMain = map[Stage]bool{Predict: true}
+var onMain = map[Stage]bool{}
 
 // For returns the engine of a stage.
 func (s Set) For(stage Stage) engine.Engine {
@@ -33,12 +31,4 @@ func (s Set) For(stage Stage) engine.Engine {
 		return s.Main
 	}
 	return s.Host
-}
-
-// OpenFor is For for a stored run, given the name of its main engine. It opens that only if the stage needs it.
-func OpenFor(stage Stage, main string) (engine.Engine, error) {
-	if onMain[stage] {
-		return Open(main, 0)
-	}
-	return Host(), nil
 }

@@ -4,10 +4,8 @@ import (
 	"math"
 	"testing"
 
-	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/dev/testmodels"
 	"github.com/drey-sampler/drey/internal/execute/engines"
-	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
@@ -29,8 +27,6 @@ func TestStagesTakeTheirEnginesFromTheSet(t *testing.T) {
 	}, model.Data{"y": y}))}
 	cfg := plan.DefaultConfig()
 	cfg.Seed, cfg.Engine, cfg.Kernel, cfg.Draws = new(uint64(1)), e.Name(), "nuts", 100
-	r := testmodels.Must(local.Run(t.Context(), cfg, effects, nil))
-	defer r.Draws.Close()
 
 	x := make([]float64, 300_000)
 	for i := range x {
@@ -53,10 +49,6 @@ func TestStagesTakeTheirEnginesFromTheSet(t *testing.T) {
 			testmodels.Must(d.Tall.Values([][]float64{{0}}))
 		},
 		engines.Checks: func() { testmodels.Must(planned("nuts", effects).OpenLogDensity()).Close() },
-		engines.LOO: func() {
-			p := planned("nuts", effects)
-			loo.CheckPriors(t.Context(), p.Model, p.Bundle, r.Draws)
-		},
 	} {
 		t.Run("", func(t *testing.T) {
 			before := e.programs.Load()
