@@ -23,11 +23,10 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// With so many rows and draws, LOO takes two passes.
-const rows, chains, draws = 11_000, 2, 200
+const chains, draws = 2, 200
 
 // counts returns a Poisson regression, whose predictions have a rejection loop, and a run of it.
-func counts(t *testing.T) (modeldata.Model, results.Draws) {
+func counts(t *testing.T, rows int) (modeldata.Model, results.Draws) {
 	x, y := make([]float64, rows), make([]float64, rows)
 	for i := range x {
 		x[i], y[i] = float64(i%5), float64(8+i%7+2*(i%5))
@@ -45,7 +44,8 @@ func counts(t *testing.T) (modeldata.Model, results.Draws) {
 
 // flat returns all draws of y.
 func flat(t *testing.T, d results.Draws) (all []float64) {
-	a, row := testmodels.Must(d.Site("y", store.Sampling)), make([]float64, rows)
+	a := testmodels.Must(d.Site("y", store.Sampling))
+	row := make([]float64, a.Site().Shape[0])
 	for i := range chains * draws {
 		if err := a.Draw(row, i/draws, i%draws); err != nil {
 			t.Fatal(err)
@@ -63,22 +63,28 @@ func TestAnalysesOnXLA(t *testing.T) {
 	if err != nil {
 		require.Skip(t, "xla", err.Error())
 	}
-	m, d := counts(t)
+	m, d := counts(t, 50)
 	source := testmodels.Must(loo.FromModel(m, d.Run()))
+	tall, tallDraws := counts(t, 11_000) // so many that LOO takes two passes
+	pointwise := func(m modeldata.Model, d results.Draws) []float64 {
+		return testmodels.Must(testmodels.Must(loo.FromModel(m, d.Run())).Estimate(t.Context(), d, "")).LOO.Pointwise
+	}
 	calls := func() int64 { return device.(engine.Metered).Usage()[0].Calls }
 	for _, c := range []struct {
 		name  string
+		draws results.Draws
 		calls int64
 		run   func() []float64
 	}{
-		{"loo", 2 * chains, func() []float64 { return testmodels.Must(source.Estimate(t.Context(), d, "")).LOO.Pointwise }},
-		{"log likelihood", chains, func() []float64 { return flat(t, testmodels.Must(source.Draws(t.Context(), d, ""))) }},
-		{"predict", chains, func() []float64 { return flat(t, testmodels.Must(predict.Posterior(t.Context(), d, m, nil))) }},
+		{"loo", d, chains, func() []float64 { return pointwise(m, d) }},
+		{"loo in passes", tallDraws, 2 * chains, func() []float64 { return pointwise(tall, tallDraws) }},
+		{"log likelihood", d, chains, func() []float64 { return flat(t, testmodels.Must(source.Draws(t.Context(), d, ""))) }},
+		{"predict", d, chains, func() []float64 { return flat(t, testmodels.Must(predict.Posterior(t.Context(), d, m, nil))) }},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			d.Run().Settings.Engine = engines.Wasm
+			c.draws.Run().Settings.Engine = engines.Wasm
 			want := c.run()
-			d.Run().Settings.Engine = engines.XLACPU
+			c.draws.Run().Settings.Engine = engines.XLACPU
 			check := func(where string, eng engine.Engine, err error, wantCalls int64) {
 				perdraw.UseDevice(t, func() (engine.Engine, error) { return eng, err })
 				before := calls()
@@ -93,6 +99,9 @@ func TestAnalysesOnXLA(t *testing.T) {
 				}
 			}
 			check("on the device", device, nil, c.calls)
+			if c.draws == tallDraws {
+				return
+			}
 			check("without the plugin", nil, errors.New("no plugin"), 0)
 			check("on a full device", fullDevice{device.(engine.Accelerator)}, nil, 0)
 		})
