@@ -7,6 +7,7 @@ import (
 	"errors"
 	"sync"
 
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/format/shards"
@@ -41,13 +42,14 @@ var attempts = []struct {
 	{applies: func(b *binding) bool { return b.model.NewOfParts == nil }, outcome: inMemory},
 	{applies: (*binding).exceedsMemory, outcome: streamed, why: "the table exceeds the memory for rows"},
 	{applies: (*binding).isLargeForWorkers, outcome: streamedIfLossless, why: "the table is large, and the workers read it themselves"},
+	{applies: (*binding).isLargeForDevice, outcome: streamedIfLossless, why: "the table is large, and the device holds it"},
 	{applies: (*binding).crowdsMemory, outcome: streamedIfLossless, why: "a run in memory might exceed the memory for rows"},
 }
 
-// Resource bounds on a cluster, in bytes.
+// Resource bounds, in bytes.
 const (
-	// largeTable is the most that a planner reads at once if all workers could share the rows. It plans such a table alone,
-	// and stores copies on the coordinators.
+	// largeTable is the most that a planner reads at once if all workers could share the rows, or a device hold them.
+	// It plans such a table alone, and on a cluster stores copies on the coordinators.
 	largeTable = 25e6
 	// clusterCache bounds the memory for streamed rows of a planner or a submitter, which only prepare the run.
 	clusterCache = 200e6
@@ -156,6 +158,16 @@ func (b *binding) mayStream() bool {
 // isLargeForWorkers reports whether the table is better left to the workers that can read it, whatever their memory.
 func (b *binding) isLargeForWorkers() bool {
 	if !b.WorkersRead || b.Memory > 0 || !b.mayStream() {
+		return false
+	}
+	size, err := b.size()
+	return b.succeeds(err) && size > largeTable
+}
+
+// isLargeForDevice reports whether a GPU or TPU would wait long for the table to be planned in memory. That takes one core
+// some seconds for each million rows, whereas all cores share the passes over streamed ones.
+func (b *binding) isLargeForDevice() bool {
+	if !b.mayStream() || !engines.Named(b.Run.Engine).Device {
 		return false
 	}
 	size, err := b.size()

@@ -57,6 +57,8 @@ func TestAttempts(t *testing.T) {
 	whole.NewOfParts, reluctant.PrefersMemory = nil, true
 	run, unshared := new(plan.DefaultConfig()), new(plan.DefaultConfig())
 	unshared.ShareRows = plan.No
+	onGPU := new(plan.DefaultConfig())
+	onGPU.Engine = "xla:cuda"
 
 	refuse := func(int64) error { return errors.New("too large for this worker") }
 
@@ -88,6 +90,9 @@ func TestAttempts(t *testing.T) {
 		"large, local files":      {plain, Request{Path: large, ClusterMemory: 1e12, Run: run}, "in memory"},
 		"large, --memory":         {plain, Request{Path: large, Memory: 1e12, Run: run, WorkersRead: true}, "in memory"},
 		"large, a lost site":      {lossy, Request{Path: large, ClusterMemory: 1e12, Run: run, WorkersRead: true}, "in memory"},
+
+		"small, on a GPU": {plain, Request{Path: path, Memory: ample, Run: onGPU}, "in memory"},
+		"large, on a GPU": {plain, Request{Path: large, Memory: 1e12, Run: onGPU}, "streamed: the table is large, and the device"},
 	} {
 		got := "in memory"
 		if m, err := Bind(c.model, c.request); err != nil {
