@@ -58,6 +58,7 @@ func flat(t *testing.T, d results.Draws) (all []float64) {
 // TestAnalysesOnXLA checks that LOO and predictions make few calls to a virtual device, and agree with the host's. They
 // must also work if the device is missing or too small.
 func TestAnalysesOnXLA(t *testing.T) {
+	require.SlowXLA(t)
 	t.Setenv(xla.VirtualVariable, "1x2000MB")
 	device, err := engines.Open(engines.XLACPU, 0)
 	if err != nil {
