@@ -125,11 +125,24 @@ type standIn struct {
 func (s standIn) Name() string { return xlaengine.Prefix + s.platform }
 
 func (s standIn) Compile(f *tensor.Func, opt engine.Options) (engine.Executable, error) {
-	f, err := xlaengine.Lower(s.platform, f)
+	parts, err := xlaengine.LowerParts(s.platform, f, opt)
 	if err != nil {
 		return nil, err
 	}
-	return s.Engine.Compile(f, opt)
+	if parts.Prologue == nil {
+		return s.Engine.Compile(parts.Rest, opt)
+	}
+	both, err := tensor.TraceLike(f, func(args []tensor.Value) []tensor.Value {
+		var fixed []tensor.Value
+		for _, i := range opt.Fixed {
+			fixed = append(fixed, args[i])
+		}
+		return parts.Rest.ApplyWith(nil, slices.Concat(args, parts.Prologue.ApplyWith(nil, fixed...))...)
+	})
+	if err != nil {
+		return nil, err
+	}
+	return s.Engine.Compile(both, opt)
 }
 
 // firstSite collects the draws of the first site, by chain.

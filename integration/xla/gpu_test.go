@@ -143,6 +143,7 @@ func TestGPUManyRows(t *testing.T) {
 			if program.role() != samplerRole {
 				continue
 			}
+			program.options.Fixed = nil // with sums by pieces, this model would have no array of rows by chains to tile
 			_, memory := compileFor(t, target, program.module(t, "cuda"), false)
 			t.Logf("%s: %.0f MiB", packing, float64(memory)/(1<<20))
 			if memory > last/2 {

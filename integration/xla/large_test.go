@@ -79,6 +79,7 @@ func compileStep(t *testing.T, target *xlaengine.Target, module string, plain bo
 // TestGPULargeModels compares a step of NUTS, as a cluster's GPU worker gets it, with NumPyro's.
 func TestGPULargeModels(t *testing.T) {
 	const chains = 8
+	const mostOfCrossed = 300_000_000 // bytes, of which one array of rows by chains, written and read, would be 128 MB
 	target := openTarget(t, "NVIDIA H200 141GB HBM3e")
 	for _, name := range []string{"tennis", "crossed", "irt", "logistic"} {
 		t.Run(name, func(t *testing.T) {
@@ -112,6 +113,9 @@ func TestGPULargeModels(t *testing.T) {
 					ours.compile.Seconds(), theirs.compile.Seconds(), ours.kernels, theirs.kernels, float64(ours.bytes)/1e6, float64(theirs.bytes)/1e6)
 				if float64(ours.kernels) > numpyroFactor*float64(theirs.kernels) || float64(ours.bytes) > numpyroFactor*float64(theirs.bytes) {
 					t.Errorf("a step has over %v times NumPyro's kernels or bytes", numpyroFactor)
+				}
+				if name == "crossed" && ours.bytes > mostOfCrossed {
+					t.Errorf("a step moves %d bytes, want at most %d", ours.bytes, mostOfCrossed)
 				}
 			}
 		})

@@ -11,20 +11,17 @@ import (
 // fanIn is the number of pieces in a block, and of blocks in a larger one. Like a piece, a block is added by one thread.
 const fanIn = longestPiece
 
-// The names that mark the sums of IsShortSum.
-const (
-	sumOfRows   = "pieces.rows"
-	sumOfPieces = "pieces.pieces"
-)
+// shortSumName marks the sums that IsShortSum recognises.
+const shortSumName = "pieces"
 
 // IsShortSum reports whether n is one of the sums of Rewrite that a single thread computes. Independent ones of one
 // shape are meant for Together.
 func IsShortSum(n *tensor.Node) bool {
-	return n.Op == tensor.OpReduceSum && (n.Attr.Name == sumOfRows || n.Attr.Name == sumOfPieces)
+	return n.Op == tensor.OpReduceSum && n.Attr.Name == shortSumName
 }
 
-func shortSum(name string, x tensor.Value, axis int) tensor.Value {
-	return tensor.Emit(tensor.OpReduceSum, tensor.Attr{Axis: axis, Axis2: axis + 1, Order: tensor.SumIndex, Name: name}, x)
+func shortSum(x tensor.Value, axis int) tensor.Value {
+	return tensor.Emit(tensor.OpReduceSum, tensor.Attr{Axis: axis, Axis2: axis + 1, Order: tensor.SumIndex, Name: shortSumName}, x)
 }
 
 // masked returns x with zeros where keep, which has the leading axes of x, is false.
@@ -34,7 +31,7 @@ func masked(x, keep tensor.Value) tensor.Value {
 
 // pieceSums returns the sums [pieces, …] of the terms [length, pieces, …] in the used slots.
 func (l *layout) pieceSums(terms tensor.Value) tensor.Value {
-	return shortSum(sumOfRows, masked(terms, l.used.Gt(tensor.Iota(tensor.I32, 0, l.length, l.pieces))), 0)
+	return shortSum(masked(terms, l.used.Gt(tensor.Iota(tensor.I32, 0, l.length, l.pieces))), 0)
 }
 
 // cellSums returns the sums [cells, …] of the pieces x [pieces, …] of each cell, however unequal their numbers are.
@@ -57,12 +54,13 @@ func (l *layout) cellSums(x tensor.Value) tensor.Value {
 		left = own
 		blocks := x.Dim(0) / fanIn
 		if blocks == 0 {
-			return shortSum(sumOfPieces, left, 0)
+			return shortSum(left, 0)
 		}
 		first = first.SliceStep([]int{fanIn - 1}, []int{blocks * fanIn}, []int{fanIn})
-		isOfLast := count(x, blocks*fanIn).Reshape(blocks, fanIn).Ge(first.ExpandDims(1))
+		firstInBlock := first.Sub(count(x, blocks).Mul(fanIn))
+		isOfLast := firstInBlock.ExpandDims(1).Le(tensor.Iota(tensor.I32, 1, blocks, fanIn))
 		x = x.Slice(0, 0, blocks*fanIn).Reshape(slices.Concat([]int{blocks, fanIn}, x.Shape()[1:])...)
-		x = shortSum(sumOfPieces, masked(x, isOfLast), 1)
+		x = shortSum(masked(x, isOfLast), 1)
 		first, begin, end = first.Shr(shift), begin.Shr(shift), end.Shr(shift)
 	}
 }

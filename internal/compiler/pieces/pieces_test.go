@@ -276,7 +276,9 @@ func TestNoRowsByLanes(t *testing.T) {
 		t.Errorf("%d sorts, want 2", sorts)
 	}
 	fixed := prologue.Find(g, p.fixed)
-	hasRows := func(n *tensor.Node) bool { return n.DType.IsFloat() && slices.Contains(n.Shape, rows) && !fixed.Has(n.Results()[0]) }
+	hasRows := func(n *tensor.Node) bool {
+		return n.DType.IsFloat() && slices.Contains(n.Shape, rows) && !fixed.Has(n.Results()[0])
+	}
 	if count := countIn(g.Body, hasRows); count > 0 {
 		t.Errorf("%d instructions have the rows in their own order", count)
 	}

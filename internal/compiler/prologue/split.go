@@ -17,6 +17,9 @@ const (
 	// leastSaving is the factor by which storing the result of a cheap instruction must reduce the bytes that are read.
 	// It admits a conversion from f64 to f32, and no second copy of a column.
 	leastSaving = 1.5
+	// A vector that is shortVector times smaller than the array it derives from is stored even if it is cheap. It takes little
+	// memory, and might otherwise take a kernel.
+	shortVector = 2
 	// mostSources bounds the arrays from which a value is recomputed, and so the time of the analysis.
 	mostSources = 16
 )
@@ -145,7 +148,8 @@ func (s *splitter) costOf(v tensor.Value) cost {
 	needsMemory := n.Op == tensor.OpParam || n.Op == tensor.OpConst
 	if !needsMemory && !isView(n) {
 		savesReads := len(c.sources) > mostSources || bytesOf(c.sources...) >= leastSaving*bytesOf(v)
-		needsMemory = !isCheap(n) || savesReads
+		isShort := v.Rank() == 1 && v.Size() <= c.largest/shortVector
+		needsMemory = !isCheap(n) || savesReads || isShort
 		c.isStored = needsMemory && c.largest >= LeastElements
 	}
 	if needsMemory {

@@ -30,6 +30,7 @@ func TestSplit(t *testing.T) {
 		"only a result":   {func(_, x, _ value) value { return x.Exp() }, []string{"f64[16384]"}},
 		"narrower":        {func(w, x, _ value) value { return x.Convert(tensor.F32).Mul(w.Convert(tensor.F32)) }, []string{"f32[16384]"}},
 		"two columns":     {func(w, x, y value) value { return x.Add(y).Mul(w) }, []string{"f64[16384]"}},
+		"short and cheap": {func(w, x, _ value) value { return x.Reshape(2, -1).MaxOver(0).Neg().Mul(w) }, []string{"f64[8192]"}},
 		"cheap":           {func(w, x, _ value) value { return x.Mul(x).Add(x).Mul(w) }, nil},
 		"broadcast":       {func(w, x, y value) value { return x.BroadcastTo(3, n).Add(y).Mul(w) }, nil},
 		"not fixed":       {func(w, x, _ value) value { return x.Mul(w).Exp() }, nil},
@@ -67,7 +68,7 @@ func TestSplit(t *testing.T) {
 		if !slices.Equal(shapes, c.stored) {
 			t.Errorf("%s: %v are stored, want %v", name, shapes, c.stored)
 		}
-		if prologue != nil && rest.Body.Contains(tensor.OpExp) {
+		if prologue != nil && (rest.Body.Contains(tensor.OpExp) || rest.Body.Contains(tensor.OpNeg)) {
 			t.Errorf("%s: the rest repeats the prologue", name)
 		}
 		if !slices.Equal(run(t, rest, append(args, stored...)...)[0].Bits, run(t, f, args...)[0].Bits) {
