@@ -12,9 +12,9 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 )
 
-// TestExploringOnADevice plans a Gaussian process that is just costly enough for the device to serve its audit, map and checks.
+// TestDeviceExplores plans a Gaussian process that is just costly enough for the device to serve its audit, map and checks.
 // They find what the host does. A second run with the same seed has the same map, and is extended and checked.
-func TestExploringOnADevice(t *testing.T) {
+func TestDeviceExplores(t *testing.T) {
 	onlyForDevices(t)
 	cfg, m := onVirtual(t, "1x4000MB"), largeModel(t, "gp", "0.26")
 	cfg.Kernel, cfg.Chains, cfg.Warmup, cfg.Draws = "split", 2, 20, 30
