@@ -1,6 +1,7 @@
 package plan
 
-// This file decides whether the search for modes, the fit of a map and the check of the tails evaluate the density on a device.
+// This file decides whether the search for modes, the fit of a map and the check of the tails evaluate the density on a device,
+// and how long a fit may keep that waiting.
 
 import (
 	"github.com/drey-sampler/drey/internal/compiler/workload"
@@ -61,4 +62,17 @@ func ExploresOnDevice(given Config, f Facts, gradient workload.Estimate, costs e
 	onDevice := batch.Seconds / float64(min(lanes, hostWidth))
 	gradients := float64(min(gradientsPerParameter*f.Dimension, hostGradients))
 	return batch, gradients*(onHost-onDevice) > densityCompileSeconds
+}
+
+// besideDevice lowers the budget of a fit if the chains are on a device. That budget is a share of their gradients, but the host's own
+// work on each can take far longer than a chain's whole step there. A small fit is always allowed.
+func (p *Plan) besideDevice(budget int) int {
+	if !p.onDevice() {
+		return budget
+	}
+	chains := max(1, p.given.Chains)
+	gradient := workload.Estimate{Seconds: p.stepSeconds(p.Facts.GradientSeconds), Kernels: fewestGradientKernels}
+	ofChain := StepSeconds(engines.DeviceCosts, gradient, chains) / float64(chains)
+	ofFit := p.hostSeconds(0) / hostWidth
+	return min(budget, max(smallFit, int(float64(budget)*min(1, ofChain/ofFit))))
 }

@@ -86,7 +86,7 @@ func (p *Plan) mapVerdict() error {
 		if !p.mapWorthTrying() {
 			return errors.New("NUTS ends sooner than the fit of a transport map would")
 		}
-		p.MapBudget = p.attemptBudget(p.given.transitions(), p.Facts.GradientSeconds)
+		p.MapBudget = p.besideDevice(p.attemptBudget(p.given.transitions(), p.Facts.GradientSeconds))
 	}
 	p.TriesMap = true
 	if f.Audit == nil {
