@@ -5,6 +5,7 @@ package xla
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -55,6 +56,20 @@ func TestPlansForFreeMemory(t *testing.T) {
 	cudaDriver = filepath.Join(t.TempDir(), "absent.so")
 	if _, err := dial(plugin, "cuda", 0); err == nil || !strings.HasSuffix(err.Error(), "memory_fraction 0.75") {
 		t.Errorf("without a driver, the error is not the plugin's: %v", err)
+	}
+}
+
+// TestGPUPeaks compares the rates from a driver's attributes with NVIDIA's for that card: 82.6 and 1.29 TFLOP/s, and 1,008 GB/s.
+func TestGPUPeaks(t *testing.T) {
+	defer func(was string) { cudaDriver = was }(cudaDriver)
+	cudaDriver = sharedLibrary(t, filepath.Join("testdata", "driver.c"), "-DFREE=0")
+	p, ok := GPUPeaks()
+	if got := fmt.Sprintf("%.1f %.2f %.0f", 2*p.F32/1e12, 2*p.F64/1e12, p.Bytes/1e9); !ok || got != "82.6 1.29 1008" {
+		t.Errorf("the peaks are %s (%t)", got, ok)
+	}
+	cudaDriver = filepath.Join(t.TempDir(), "absent.so")
+	if p, ok := GPUPeaks(); ok {
+		t.Errorf("without a driver, the peaks are %+v", p)
 	}
 }
 

@@ -40,3 +40,9 @@ type Info struct {
 
 // Prefix begins the names of XLA's engines; what follows is the platform.
 const Prefix = "xla:"
+
+// Peaks are the highest rates of a device, for each second.
+type Peaks struct {
+	F32, F64 float64 // fused multiplications and additions
+	Bytes    float64 // read from or written to its memory
+}

@@ -51,18 +51,29 @@ func regionBytes(size int64) int64 {
 // cudaDriver is the library of NVIDIA's driver, which the plugin loads by the same name.
 var cudaDriver = "libcuda.so.1"
 
+// findInDriver sets the addresses of the driver's functions, by name. It reports whether it has them all.
+func findInDriver(functions map[string]*uintptr) bool {
+	for name, fn := range functions {
+		var err error
+		if *fn, err = dl.Open(cudaDriver, name); err != nil {
+			return false
+		}
+	}
+	return true
+}
+
+// succeeded reports whether a function of the driver has returned CUDA_SUCCESS.
+func succeeded(result uintptr) bool { return int32(result) == 0 }
+
 // visibleMemory returns the memory of the GPUs that this process sees, in XLA's order. It ends at the first GPU for which the
 // driver does not answer; the plugin makes the same calls next, and reports their error.
 func visibleMemory() (gpus []gpuBytes) {
 	var cuInit, count, get, retain, push, pop, info uintptr
-	for name, fn := range map[string]*uintptr{
+	if !findInDriver(map[string]*uintptr{
 		"cuInit": &cuInit, "cuDeviceGetCount": &count, "cuDeviceGet": &get, "cuDevicePrimaryCtxRetain": &retain,
 		"cuCtxPushCurrent_v2": &push, "cuCtxPopCurrent_v2": &pop, "cuMemGetInfo_v2": &info,
-	} {
-		var err error
-		if *fn, err = dl.Open(cudaDriver, name); err != nil {
-			return nil
-		}
+	}) {
+		return nil
 	}
 	out := new(struct {
 		n, device int32
@@ -72,8 +83,8 @@ func visibleMemory() (gpus []gpuBytes) {
 	var pin runtime.Pinner // the address of total is passed as an integer
 	pin.Pin(out)
 	defer pin.Unpin()
-	_ = dl.OnOneThread(func(call func(uintptr, unsafe.Pointer, uintptr) uintptr) { // Open has had any error of the loader
-		ok := func(fn uintptr, a unsafe.Pointer, b uintptr) bool { return int32(call(fn, a, b)) == 0 } // CUDA_SUCCESS
+	_ = dl.OnOneThread(func(call dl.Caller) { // findInDriver has had any error of the loader
+		ok := func(fn uintptr, a unsafe.Pointer, b uintptr) bool { return succeeded(call(fn, a, b, 0)) }
 		if !ok(cuInit, nil, 0) || !ok(count, unsafe.Pointer(&out.n), 0) {
 			return
 		}

@@ -41,3 +41,6 @@ func (*Target) Compile(string, string, bool) (int64, error) { return 0, errLeftO
 
 // Describe returns the error of Built.
 func Describe(string, Config) (Info, error) { return Info{}, errLeftOut }
+
+// GPUPeaks knows no GPU in this build.
+func GPUPeaks() (_ Peaks, ok bool) { return Peaks{}, false }

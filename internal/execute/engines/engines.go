@@ -18,7 +18,7 @@ import (
 // the installed plugins, which are read-only in a container.
 const ProgramsVariable = "DREY_XLA_PROGRAMS"
 
-// Engine names. Auto is wasm, or an installed XLA engine if that measures faster. XLA is the platform that plugin.Best
+// Engine names. Auto is wasm, or an installed XLA engine if that should end the run sooner. XLA is the platform that plugin.Best
 // finds; xla.Prefix followed by a platform selects a specific one.
 const (
 	Auto      = "auto"

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drey-sampler/drey/internal/compiler/workload"
 	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/internal/engine/reference"
 	"github.com/drey-sampler/drey/internal/engine/wasm"
@@ -43,26 +42,6 @@ type Traits struct {
 	Costs Costs
 }
 
-// Costs are an engine's times, in seconds.
-type Costs struct {
-	Call      float64 // from the host, which waits for the result
-	Kernel    float64 // a launch within a call
-	Byte      float64 // read or written
-	Operation float64 // an addition of single elements
-}
-
-// DeviceCosts are those of an H200, and stand for any device. In bench/gpu/records/step.jsonl a step of 40 kernels takes 60 to
-// 70 µs. The memory moves 4 TB/s. Call and Operation, half a TFLOP/s, are estimates.
-var DeviceCosts = Costs{Call: 200e-6, Kernel: 50e-6 / 30, Byte: 1 / 4e12, Operation: workload.PlainSeconds / 1000}
-
-// Seconds returns the time of a program that is vectorised over some positions, without that of a call.
-func (c Costs) Seconds(e workload.Estimate, positions int) float64 {
-	n := float64(positions)
-	arithmetic := c.Operation / workload.PlainSeconds * e.Seconds * n
-	memory := c.Byte * (e.SharedBytes + float64(n*e.Bytes))
-	return float64(c.Kernel*e.Kernels) + max(arithmetic, memory)
-}
-
 // Vectorises reports whether a pack of chains is one program.
 func (t Traits) Vectorises() bool { return t.Pack > 0 }
 
@@ -89,7 +68,7 @@ type row struct {
 
 // table has the engines in the order in which the help lists them.
 var table = []row{
-	{Wasm, Traits{Host: true, CPU: true, VectorBytes: avx2Bytes, Costs: Costs{Operation: workload.PlainSeconds}}, always(Host())},
+	{Wasm, Traits{Host: true, CPU: true, VectorBytes: avx2Bytes, Costs: wasmBound}, always(Host())},
 	{Reference, Traits{CPU: true, Interprets: true}, always(reference.New())},
 	{XLA, Traits{Platforms: plugin.Platforms, Pack: DevicePack, CompilesSlowly: true}, openXLA("")}, // whose platform is not known before it is opened
 	{XLACPU, Traits{CPU: true, Platforms: []string{"cpu"}, Pack: CPUPack, CompilesSlowly: true, Rematerialises: true}, openXLA("cpu")},

@@ -73,9 +73,22 @@ func TestCosts(t *testing.T) {
 		t.Errorf("the host takes %v s, want %v", got, e.Seconds)
 	}
 	const launches = 40 * 50e-6 / 30
-	for chains, want := range map[int]float64{1: launches + 4.001e9/4e12, 100: launches + 100*0.1/1000} {
+	for chains, want := range map[int]float64{1: launches + 4.001e9/4e12, 100: launches + 100*0.1/2500} {
 		if got := engines.Named("xla:cuda").Costs.Seconds(e, chains); math.Abs(got/want-1) > 1e-12 {
 			t.Errorf("%d chains take %v s on a device, want %v", chains, got, want)
 		}
+	}
+}
+
+// TestCardCosts checks that an H200 gets its measured costs, and that slow f64 costs a consumer's card nothing in f32.
+func TestCardCosts(t *testing.T) {
+	if got := engines.CardCosts(xla.Peaks{F32: 33.5e12, F64: 16.7e12, Bytes: 4.8e12}); got != engines.DeviceCosts {
+		t.Errorf("an H200 has %+v, want %+v", got, engines.DeviceCosts)
+	}
+	slow := engines.CardCosts(xla.Peaks{F32: 33.5e12, F64: 16.7e12 / 32, Bytes: 4.8e12})
+	product := workload.Estimate{Seconds: 1, Products: 1}
+	in64 := slow.Seconds(product, 1) / engines.DeviceCosts.Seconds(product, 1)
+	if in64 != 32 || slow.Operation <= engines.DeviceCosts.Operation || slow.InF32() != engines.DeviceCosts.InF32() {
+		t.Errorf("a product takes %v times as long with the costs %+v", in64, slow)
 	}
 }

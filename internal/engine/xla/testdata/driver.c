@@ -45,3 +45,10 @@ long cuMemGetInfo_v2(size_t *free, size_t *total) {
   *total = (size_t)64 << 30;
   return result(0);
 }
+
+// The first GPU is a GeForce RTX 4090.
+long cuDeviceGetAttribute(int *value, int attribute, int device) {
+  static const int values[100] = {[13] = 2520000, [16] = 128, [36] = 10501000, [37] = 384, [75] = 8, [76] = 9, [87] = 64};
+  *value = values[attribute];
+  return result(!initialised || device != 10 || !*value);
+}

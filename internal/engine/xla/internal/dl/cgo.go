@@ -17,6 +17,7 @@ type frame struct {
 	a      unsafe.Pointer
 	b      uintptr
 	result uintptr
+	c      uintptr
 }
 
 // invokeAt is the address of invoke's part in assembly, a C function.
@@ -31,8 +32,10 @@ func cgocall(fn uintptr, arg unsafe.Pointer) int32
 
 // Call calls a C function of at most two arguments. What a points to, and what that points to by fields of type unsafe.Pointer, is kept until it
 // returns.
-func Call(fn uintptr, a unsafe.Pointer, b uintptr) uintptr {
-	f := frame{fn: fn, a: a, b: b}
+func Call(fn uintptr, a unsafe.Pointer, b uintptr) uintptr { return thread{}.do3(fn, a, b, 0) }
+
+func (thread) do3(fn uintptr, a unsafe.Pointer, b, c uintptr) uintptr {
+	f := frame{fn: fn, a: a, b: b, c: c}
 	cgocall(invokeAt, unsafe.Pointer(&f))
 	runtime.KeepAlive(f.a)
 	return f.result

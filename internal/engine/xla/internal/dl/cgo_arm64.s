@@ -2,7 +2,7 @@
 
 #include "textflag.h"
 
-// invoke is a C function, void(frame *): it calls frame.fn with frame.a and frame.b, and stores what it returns in frame.result.
+// invoke is a C function, void(frame *): it calls frame.fn with frame.a, frame.b and frame.c, and stores what it returns in frame.result.
 TEXT invoke<>(SB), NOSPLIT|NOFRAME, $0
 	SUB  $16, RSP
 	STP  (R19, R30), (RSP)
@@ -10,6 +10,7 @@ TEXT invoke<>(SB), NOSPLIT|NOFRAME, $0
 	MOVD 0(R19), R9
 	MOVD 8(R19), R0
 	MOVD 16(R19), R1
+	MOVD 32(R19), R2
 	CALL (R9)
 	MOVD R0, 24(R19)
 	LDP  (RSP), (R19, R30)

@@ -56,14 +56,17 @@ func Text(at, n uintptr) string {
 	return strings.Clone(unsafe.String((*byte)(Pointer(at)), n))
 }
 
-// OnOneThread gives f a function like Call, all of whose calls are made by the same thread of C's. It is for libraries
-// that keep a state for each thread.
-func OnOneThread(f func(call func(fn uintptr, a unsafe.Pointer, b uintptr) uintptr)) error {
+// A Caller is like Call, for at most three arguments.
+type Caller func(fn uintptr, a unsafe.Pointer, b, c uintptr) uintptr
+
+// OnOneThread gives f a Caller, all of whose calls are made by the same thread of C's. It is for libraries that keep a state
+// for each thread.
+func OnOneThread(f func(call Caller)) error {
 	t, _, err := attach()
 	if err != nil {
 		return err
 	}
 	defer t.detach()
-	f(t.do)
+	f(t.do3)
 	return nil
 }

@@ -59,6 +59,10 @@ func (t *thread) do(fn uintptr, a unsafe.Pointer, b uintptr) uintptr {
 	return t.run(call{fn: fn, a: a, b: b})
 }
 
+func (t *thread) do3(fn uintptr, a unsafe.Pointer, b, c uintptr) uintptr {
+	return t.run(call{fn: fn, a: a, b: b, c: c})
+}
+
 // Operations of futex(2), for the threads of one process.
 const (
 	futexWait = 128
