@@ -95,7 +95,7 @@ func Thin(n int) Option { return func(s *settings) { s.config.Thin = n } }
 func Seed(seed uint64) Option { return func(s *settings) { s.config.Seed = &seed } }
 
 // Engine sets the compute backend (auto, wasm, reference, xla, xla:cpu, xla:cuda, xla:tpu; default auto: wasm, or XLA
-// if it is installed and measures faster).
+// if it is installed and should end the run sooner).
 func Engine(name string) Option { return func(s *settings) { s.config.Engine = name } }
 
 // Workers sets the number of threads that run chains, by default one per core. It does not change the draws, except

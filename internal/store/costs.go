@@ -11,7 +11,7 @@ type Seconds struct {
 	ReadRows Float `json:"read_rows,omitzero"` // reading streamed rows into shards, and checking them
 	Modes    Float `json:"modes,omitzero"`     // the search for modes
 	Map      Float `json:"map,omitzero"`       // fitting a transport map or a flow, with its pilot chains
-	Engine   Float `json:"engine,omitzero"`    // choosing the engine, with its trials
+	Engine   Float `json:"engine,omitzero"`    // choosing the engine, with its trials and discarded plans
 	Compile  Float `json:"compile"`
 	Warmup   Float `json:"warmup"`
 	Sampling Float `json:"sampling"`

@@ -44,14 +44,6 @@ func Run(ctx context.Context, cfg plan.Config, m modeldata.Model, events func(Pr
 	if err != nil {
 		return nil, err
 	}
-	chosen := Stage(cfg.Stage, "choosing the engine")
-	choosing := time.Now()
-	err = autoengine.Choose(p)
-	p.Seconds.Engine = secondsSince(choosing)
-	chosen()
-	if err != nil {
-		return nil, err
-	}
 	if p.Run.Surrogate == nil { // the chains have their own copy of the rows
 		if err := table.Vacate(); err != nil {
 			return nil, err
@@ -112,7 +104,13 @@ func trace(cfg plan.Config, m modeldata.Model) (*prepared.Sampler, error) {
 		end()
 		end = begin("searching for modes")
 	}
-	return prepared.New(cfg, m)
+	if cfg.Stored { // its engine is settled
+		return prepared.New(cfg, m)
+	}
+	return autoengine.Prepare(cfg, m, func(text string) {
+		end()
+		end = begin(text)
+	})
 }
 
 // Resume continues the run in dir, which must have the same model, data and program. The draws are those of an

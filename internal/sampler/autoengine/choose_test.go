@@ -24,24 +24,21 @@ func TestWinner(t *testing.T) {
 		width int
 		says  string
 	}{
-		"a short run":                  {engineChoice{leapfrogs: leapfrogs(4, 2000), platform: "cpu", xlaOverhead: 2e-6, wasm: 0.2e-6}, 0, "a gradient takes 200 ns per chain on wasm and the run about 11.2 ms"},
-		"many chains of a small model": {engineChoice{leapfrogs: leapfrogs(10_000, 2000), platform: "cpu", xlaOverhead: 2e-6, wasm: 0.1e-6}, 0, "not finish sooner"},
+		"a short run":                  {engineChoice{leapfrogs: leapfrogs(4, 2000), xlaOverhead: 2e-6, wasm: 0.2e-6}, 0, "a gradient takes 200 ns per chain on wasm and the run about 11.2 ms"},
+		"many chains of a small model": {engineChoice{leapfrogs: leapfrogs(10_000, 2000), xlaOverhead: 2e-6, wasm: 0.1e-6}, 0, "not finish sooner"},
 		"64 chains of a large dense one": {
-			engineChoice{leapfrogs: leapfrogs(64, 2000), platform: "cpu", xlaOverhead: 11e-6, wasm: 250e-6, pack: packSpeed{64, 95e-6}},
+			engineChoice{leapfrogs: leapfrogs(64, 2000), xlaOverhead: 11e-6, wasm: 250e-6, pack: packSpeed{64, 95e-6}},
 			64, "",
 		},
-		"four of it": {engineChoice{leapfrogs: leapfrogs(4, 2000), platform: "cpu", xlaOverhead: 11e-6, wasm: 250e-6, pack: packSpeed{2, 300e-6}}, 0, "xla:cpu in packs of 2"},
+		"four of it": {engineChoice{leapfrogs: leapfrogs(4, 2000), xlaOverhead: 11e-6, wasm: 250e-6, pack: packSpeed{2, 300e-6}}, 0, "xla:cpu in packs of 2"},
 		"a small Gaussian process": {
-			engineChoice{leapfrogs: leapfrogs(4, 2000), platform: "cpu", xlaOverhead: 1e-6, wasm: 200e-6, minRatio: 0.85}, 0, "and the run about 11.2 s: XLA would not finish sooner",
+			engineChoice{leapfrogs: leapfrogs(4, 2000), xlaOverhead: 1e-6, wasm: 200e-6, minRatio: 0.85}, 0, "and the run about 11.2 s: XLA would not finish sooner",
 		},
 		"a warmup in which chains wait for each other": {
-			engineChoice{leapfrogs: leapfrogs(64, 2000), waits: leapfrogs(64, 2000), platform: "cpu", wasm: 250e-6, pack: packSpeed{64, 120e-6}}, 0, "xla:cpu in packs of 64",
+			engineChoice{leapfrogs: leapfrogs(64, 2000), waits: leapfrogs(64, 2000), wasm: 250e-6, pack: packSpeed{64, 120e-6}}, 0, "xla:cpu in packs of 64",
 		},
-		"nearly a tie":             {engineChoice{leapfrogs: leapfrogs(64, 2000), platform: "cpu", wasm: 250e-6, pack: packSpeed{64, 224e-6}}, 0, "xla:cpu in packs of 64"},
-		"what compiling costs":     {engineChoice{leapfrogs: leapfrogs(4, 2000), platform: "cpu", wasm: 30e-6, pack: packSpeed{4, 10e-6}}, 0, "not finish sooner"},
-		"a GPU":                    {engineChoice{leapfrogs: leapfrogs(64, 2000), platform: "cuda", wasm: 10e-3, pack: packSpeed{64, 30e-6}}, 64, ""},
-		"a GPU, and a run of 17 s": {engineChoice{leapfrogs: leapfrogs(4, 2000), platform: "cuda", wasm: 300e-6}, 0, "not finish sooner"},
-		"a GPU and a short run":    {engineChoice{leapfrogs: leapfrogs(4, 20), platform: "cuda", wasm: 1e-3}, 0, "not finish sooner"},
+		"nearly a tie":         {engineChoice{leapfrogs: leapfrogs(64, 2000), wasm: 250e-6, pack: packSpeed{64, 224e-6}}, 0, "xla:cpu in packs of 64"},
+		"what compiling costs": {engineChoice{leapfrogs: leapfrogs(4, 2000), wasm: 30e-6, pack: packSpeed{4, 10e-6}}, 0, "not finish sooner"},
 	} {
 		width, why := w.pack.width, ""
 		if w.hopeless() || !w.xlaFaster(w.pack.seconds) {
@@ -66,6 +63,15 @@ func pairModel(t *testing.T) modeldata.Model {
 	return modeldata.Model{Model: m}
 }
 
+func prepare(t *testing.T, cfg plan.Config, m modeldata.Model) *prepared.Sampler {
+	t.Helper()
+	p, err := Prepare(cfg, m, func(string) {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return p
+}
+
 // auto plans a run of a small model with engines.Auto and returns the notices.
 func auto(t *testing.T) (engine string, notices []string) {
 	t.Helper()
@@ -73,14 +79,7 @@ func auto(t *testing.T) (engine string, notices []string) {
 	cfg := plan.DefaultConfig()
 	cfg.Warmup, cfg.Draws = 50, 50
 	cfg.Notice = func(line string) { notices = append(notices, line) }
-	p, err := prepared.New(cfg, pairModel(t))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := Choose(p); err != nil {
-		t.Fatal(err)
-	}
-	run, _, err := p.Describe()
+	run, _, err := prepare(t, cfg, pairModel(t)).Describe()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -113,7 +112,7 @@ func TestAutoWithXLA(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := engineChoice{platform: "cpu", wasm: 1}
+	c := engineChoice{wasm: 1}
 	eng, err := engines.Open(xla.Prefix+"cpu", 0)
 	if err != nil {
 		t.Fatal(err)
@@ -125,7 +124,7 @@ func TestAutoWithXLA(t *testing.T) {
 		t.Errorf("measured %+v", c.pack)
 	}
 	p.Config.Batch = 3
-	adopt(p, engineVerdict{onXLA: movedTo(t, p, eng)})
+	adopt(p, engineVerdict{onXLA: p.On(eng)})
 	run, _, err := p.Describe()
 	if err != nil {
 		t.Fatal(err)

@@ -3,23 +3,16 @@ package autoengine
 import (
 	"fmt"
 
-	"github.com/drey-sampler/drey/internal/engine/xla"
 	"github.com/drey-sampler/drey/internal/execute/engines"
 )
 
-// Constants of the cost model that chooses an engine.
+// Constants of the cost model that decides whether XLA is tried on a CPU.
 const (
-	// barrierSlowdown is the factor by which pooled warmup slows a pack, whose lanes wait for the longest trajectories
-	// at the end of each window. It is the geometric mean of 1.6, 2.1 and 8.3, measured on radon, linear-regression and
-	// mixture with 64 chains.
-	barrierSlowdown = 3
 	// minTimeRatio is a lower bound on XLA's gradient time relative to wasm's on a CPU, whose vectors are up to four
 	// times as wide as WebAssembly's.
 	minTimeRatio = 0.25
-	// compileSeconds is the time that XLA takes to load its plugin and compile a sampler for a CPU,
-	// and deviceCompileSeconds the time to compile one for an A100.
-	compileSeconds       = 3.0
-	deviceCompileSeconds = 20.0
+	// compileSeconds is the time that XLA takes to load its plugin and compile a sampler.
+	compileSeconds = 3.0
 	// xlaOverheadSeconds is plan.OverheadSeconds for XLA, per chain and CPU core: 0.2 µs for the 10 dimensions of eight
 	// schools (docs/inference/gpus-and-tpus.md).
 	xlaOverheadSeconds = 0.02e-6
@@ -27,11 +20,10 @@ const (
 	advantage = 0.9
 )
 
-// engineChoice holds the estimates that decide between wasm and an XLA platform.
+// engineChoice holds the estimates that decide between wasm and XLA on a CPU.
 type engineChoice struct {
-	leapfrogs                 float64 // estimated total over all chains
-	waits                     float64 // waiting time of XLA's lanes, in leapfrog steps
-	platform                  string
+	leapfrogs                 float64   // estimated total over all chains
+	waits                     float64   // waiting time of XLA's lanes, in leapfrog steps
 	xlaOverhead, wasmOverhead float64   // leapfrog overhead per chain on XLA and on wasm, in seconds
 	wasm                      float64   // seconds per chain and gradient, with all threads busy
 	minRatio                  float64   // lower bound on XLA's time, as a fraction of that
@@ -46,32 +38,16 @@ type packSpeed struct {
 	seconds float64
 }
 
-// traits returns those of XLA on the platform.
-func (c *engineChoice) traits() engines.Traits { return engines.Named(xla.Prefix + c.platform) }
-
 // onWasm returns the predicted run time on wasm, in seconds.
 func (c *engineChoice) onWasm() float64 { return c.leapfrogs * (c.wasm + c.wasmOverhead) }
 
 // xlaFaster reports whether XLA wins if its gradient takes the given seconds per chain.
 func (c *engineChoice) xlaFaster(gradient float64) bool {
-	compile := deviceCompileSeconds
-	if c.traits().CPU {
-		compile = compileSeconds
-	}
-	return compile+float64((c.leapfrogs+c.waits)*(float64(gradient)+c.xlaOverhead)) < advantage*c.onWasm()
+	return compileSeconds+float64((c.leapfrogs+c.waits)*(float64(gradient)+c.xlaOverhead)) < advantage*c.onWasm()
 }
 
 // hopeless reports whether XLA loses even with its fastest possible gradient.
 func (c *engineChoice) hopeless() bool { return !c.xlaFaster(c.minRatio * c.wasm) }
-
-// whyUntimed says why a device is hopeless by the estimate alone.
-func (c *engineChoice) whyUntimed() string {
-	why := "the run is too short to repay compilation"
-	if c.onWasm() > deviceCompileSeconds/advantage {
-		why = "launching the kernels of each step would take about as long as wasm needs for it"
-	}
-	return fmt.Sprintf("%s; --engine %s%s uses it anyway", why, xla.Prefix, c.platform)
-}
 
 // whyWasm says why a run stays on wasm without a trial of XLA's sampler.
 func (c *engineChoice) whyWasm() string {
@@ -79,15 +55,14 @@ func (c *engineChoice) whyWasm() string {
 	if c.hopeless() {
 		return fmt.Sprintf("%s and the run about %s: XLA would not finish sooner", wasm, duration(c.onWasm()))
 	}
-	return fmt.Sprintf("%s, %s%s in packs of %d %s", wasm, xla.Prefix, c.platform, c.pack.width, duration(c.pack.seconds))
+	return fmt.Sprintf("%s, %s in packs of %d %s", wasm, engines.XLACPU, c.pack.width, duration(c.pack.seconds))
 }
 
 // verdict reports whether XLA wins, given the times of both samplers, and why. Compilation no longer counts,
 // since the trial has paid for it.
 func (c *engineChoice) verdict() (xlaWins bool, why string) {
-	name := xla.Prefix + c.platform
 	measured := fmt.Sprintf("a step of the sampler takes %s per chain on wasm, and %s on %s in packs of %d",
-		duration(c.wasmStep), duration(c.step.seconds), name, c.step.width)
+		duration(c.wasmStep), duration(c.step.seconds), engines.XLACPU, c.step.width)
 	return (c.leapfrogs+c.waits)*c.step.seconds < advantage*c.leapfrogs*c.wasmStep, measured
 }
 

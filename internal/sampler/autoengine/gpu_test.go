@@ -10,7 +10,6 @@ import (
 
 	"github.com/drey-sampler/drey/internal/engine/xla"
 	"github.com/drey-sampler/drey/internal/engine/xla/plugin"
-	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
@@ -50,31 +49,18 @@ func TestUnusedGPU(t *testing.T) {
 		hasPlugin bool
 		engine    string
 		says      string
-		change    func(*prepared.Sampler)
+		draws     int
 	}{
-		{false, "auto", "run drey xla install cuda, or use a Python environment that has jax[cuda]", nil},
-		{true, "auto", "the run is too short to repay compilation; --engine xla:cuda", nil},
-		{true, "auto", "launching the kernels", func(p *prepared.Sampler) { p.Config.Draws = 1e9 }},
-		{true, "auto", "the rows are summed in passes", func(p *prepared.Sampler) { p.Config.ShareRows = plan.Yes }},
-		{true, "auto", "sequential solves", func(p *prepared.Sampler) {
-			p.UsesMap, p.Facts.Maps[p.Attempt] = true, &plan.MapFit{LoopSteps: 1e6}
-		}},
-		{true, "wasm", "the engine wasm was given", nil},
+		{false, "auto", "run drey xla install cuda, or use a Python environment that has jax[cuda]", 1000},
+		{true, "auto", "the run is too short to repay compilation; --engine xla:cuda", 1000},
+		{true, "auto", "the run should take at least", 1e9},
+		{true, "wasm", "the engine wasm was given", 1000},
 	} {
 		t.Run(c.says, func(t *testing.T) {
 			withGPU(t, c.hasPlugin)
 			cfg, said := plan.DefaultConfig(), ""
-			cfg.Engine, cfg.Kernel, cfg.Chains, cfg.Notice = c.engine, "nuts", 4, func(line string) { said += line }
-			p, err := prepared.New(cfg, pairModel(t))
-			if err != nil {
-				t.Fatal(err)
-			}
-			if c.change != nil {
-				c.change(p)
-			}
-			if err := Choose(p); err != nil {
-				t.Fatal(err)
-			}
+			cfg.Engine, cfg.Kernel, cfg.Draws, cfg.Notice = c.engine, "nuts", c.draws, func(line string) { said += line }
+			p := prepare(t, cfg, pairModel(t))
 			recorded := slices.ContainsFunc(p.Record().Choices, func(x store.PlanChoice) bool { return x.Topic == "gpu" && strings.Contains(x.Reason, c.says) })
 			if noticed := strings.Contains(said, "the GPU is unused: "+p.UnusedGPU); !recorded || noticed != (c.engine == "auto") {
 				t.Errorf("the reason is %q, and the notices are %q", p.UnusedGPU, said)
@@ -100,52 +86,38 @@ func logisticModel(t *testing.T, rows int) modeldata.Model {
 	return modeldata.Model{Model: m}
 }
 
-// TestSlowGradientIsShared checks that a plugin does not keep wasm from sharing a slow gradient among its cores.
-func TestSlowGradientIsShared(t *testing.T) {
+// TestBrokenPlugin has a long run, which opens the plugin, and so finds that it does not load.
+func TestBrokenPlugin(t *testing.T) {
 	withGPU(t, true)
+	cfg := plan.DefaultConfig()
+	cfg.Kernel, cfg.Reduce, cfg.Workers, cfg.DryRun = "nuts", false, 2, true
+	p := prepare(t, cfg, logisticModel(t, 3_000_000))
+	if p.Form != plan.SharedRows || !strings.Contains(p.UnusedGPU, "xla:cuda cannot run this model here") {
+		t.Errorf("the plan has %s, because %q", p.Form, p.UnusedGPU)
+	}
+}
+
+// TestSecondPlan checks that a run whose chains share a slow gradient on wasm has its rows in the chains on XLA for CPUs.
+func TestSecondPlan(t *testing.T) {
+	withGPU(t, false)
+	path := filepath.Join(t.TempDir(), "xla_cpu_plugin.so")
+	if err := os.WriteFile(path, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv(plugin.Variable, path)
 	cfg := plan.DefaultConfig()
 	cfg.Kernel, cfg.Reduce, cfg.DryRun = "nuts", false, true
 	p, err := prepared.New(cfg, logisticModel(t, 3_000_000))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if q, err := forXLA(p); err != nil || p.Form != plan.SharedRows || q.Form != plan.InChains {
+	if q, err := p.XLAPlan(); err != nil || p.Form != plan.SharedRows || q.Form != plan.InChains {
 		t.Errorf("the plan for wasm has %s; XLA has another: %t (%v)", p.Form, q != p, err)
 	}
 }
 
-// TestSecondPlan checks that a run whose chains share passes on wasm has its rows in the chains on XLA, under the same
-// transport map, and that the trial can time both.
-func TestSecondPlan(t *testing.T) {
-	withGPU(t, true)
-	cfg, said := plan.DefaultConfig(), ""
-	cfg.Kernel, cfg.Chains, cfg.Draws, cfg.Seed = "split", 2, 100_000, new(uint64(1))
-	cfg.Notice = func(line string) { said += line + "\n" }
-	p, err := prepared.New(cfg, logisticModel(t, 100_000))
-	if err != nil {
-		t.Fatal(err)
-	}
-	q, err := forXLA(p)
-	if err != nil {
-		t.Fatal(err)
-	}
-	sameMap := q.UsesMap && slices.Equal(q.Config.Map.Text, p.Config.Map.Text)
-	if p.Form != plan.SharedRows || q.Form != plan.InChains || q.Run.Surrogate != nil || !sameMap {
-		t.Fatalf("the plans are %q and %q", p.Record().Summary, q.Record().Summary)
-	}
-	if err := Choose(p); err != nil || p.Form != plan.SharedRows || !strings.Contains(p.UnusedGPU, "xla:cuda cannot run this model here") {
-		t.Errorf("with a plugin that does not load: %s, %q, %v", p.Form, p.UnusedGPU, err)
-	}
-	choice := &engineChoice{platform: "cuda", leapfrogs: 1, waits: -1} // XLA wins, whatever the times
-	adopt(p, trySampler(p, movedTo(t, q, device{}), choice))
-	timed := choice.wasmStep > 0 && choice.step.seconds > 0 && !math.IsInf(choice.wasmStep, 0)
-	if !timed || !engines.Of(p.Engines.Main).Vectorises() || p.Form != plan.InChains || !strings.HasSuffix(said, prepared.PlanLabel+p.Record().Summary+"\n") {
-		t.Errorf("after the trial: %s on %s, %+v, %q", p.Form, p.Engines.Main.Name(), choice, said)
-	}
-}
-
-// TestSequentialModelGetsNoTrial has a long run of a recurrence, in which a device would launch a kernel for each time point.
-func TestSequentialModelGetsNoTrial(t *testing.T) {
+// TestSequentialModelStaysOnWasm has a long run of a recurrence, in which a device would launch a kernel for each time point.
+func TestSequentialModelStaysOnWasm(t *testing.T) {
 	withGPU(t, true)
 	m, err := model.New("series", tensor.F64, func(c *model.Context, _ struct{}) {
 		x := c.Sample("x", dist.Normal(0, 1))
@@ -158,12 +130,8 @@ func TestSequentialModelGetsNoTrial(t *testing.T) {
 		t.Fatal(err)
 	}
 	cfg := plan.DefaultConfig()
-	cfg.Kernel, cfg.Chains, cfg.Workers, cfg.Draws, cfg.DryRun = "nuts", 4, 1, 100_000, true
-	p, err := prepared.New(cfg, modeldata.Model{Model: m})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := Choose(p); err != nil || !strings.Contains(p.UnusedGPU, "launching the kernels") {
-		t.Errorf("the reason is %q: %v", p.UnusedGPU, err)
+	cfg.Kernel, cfg.Chains, cfg.Workers, cfg.Draws, cfg.DryRun = "nuts", 4, 1, 1_000_000, true
+	if p := prepare(t, cfg, modeldata.Model{Model: m}); !strings.Contains(p.UnusedGPU, "the run should take at least") {
+		t.Errorf("the reason is %q", p.UnusedGPU)
 	}
 }

@@ -9,16 +9,8 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 )
 
-// forXLA returns the sampler that is tried on XLA, which may be p itself. Its engine is still wasm.
-func forXLA(p *prepared.Sampler) (*prepared.Sampler, error) {
-	if p.XLAPlan == nil {
-		return p, nil
-	}
-	return p.XLAPlan()
-}
-
 // trySampler compiles a sampler with an XLA engine, and times it against p on wasm. If XLA cannot compile or run it, wasm
-// wins. XLA keeps compiled programs on disk, so the run does not compile them again.
+// wins.
 func trySampler(p, trial *prepared.Sampler, c *engineChoice) engineVerdict {
 	step, err := stepSeconds(trial)
 	if err != nil {
@@ -40,15 +32,23 @@ func unusable(name string, why error) engineVerdict {
 	return engineVerdict{why: fmt.Sprintf("%s cannot run this model here: %v", name, why)}
 }
 
-// stepSeconds compiles the sampler as a worker would, and returns its time per chain and leapfrog step.
-func stepSeconds(p *prepared.Sampler) (seconds float64, err error) {
-	err = chain.Guard(func() (err error) {
+// compile compiles the sampler as a worker would, and passes it to use. XLA keeps compiled programs on disk, so the run does not
+// compile them again.
+func compile(p *prepared.Sampler, use func(*chain.Program) error) error {
+	return chain.Guard(func() error {
 		program, err := chain.CompileToFit(p.Engines.Main, chain.Inputs{Bundle: p.Run.Bundle, Columns: p.Run.Columns, Starts: p.Starts}, p.Chain, p.Slots())
 		if err != nil {
 			return err
 		}
+		return errors.Join(use(program), program.Close())
+	})
+}
+
+// stepSeconds returns the sampler's time per chain and leapfrog step.
+func stepSeconds(p *prepared.Sampler) (seconds float64, err error) {
+	err = compile(p, func(program *chain.Program) (err error) {
 		seconds, err = program.StepSeconds(p.Starts, p.Slots())
-		return errors.Join(err, program.Close())
+		return err
 	})
 	return seconds, err
 }

@@ -13,16 +13,16 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// device is wasm under the name of an XLA engine with three devices. It refuses to compile if it has a reason.
-type device struct {
+// standIn is wasm under the name of an XLA engine with three devices. It refuses to compile if it has a reason.
+type standIn struct {
 	wasm.Engine
 	refusal error
 }
 
-func (device) Name() string            { return "xla:cpu" }
-func (device) Devices() engine.Devices { return engine.Devices{Count: 3} }
+func (standIn) Name() string            { return "xla:cpu" }
+func (standIn) Devices() engine.Devices { return engine.Devices{Count: 3} }
 
-func (d device) Compile(f *tensor.Func, opt engine.Options) (engine.Executable, error) {
+func (d standIn) Compile(f *tensor.Func, opt engine.Options) (engine.Executable, error) {
 	if d.refusal != nil {
 		return nil, d.refusal
 	}
@@ -33,14 +33,14 @@ func (d device) Compile(f *tensor.Func, opt engine.Options) (engine.Executable, 
 // decide here, so that no timing does.
 func TestTrySampler(t *testing.T) {
 	for _, c := range []struct {
-		device
-		waits float64
-		says  string
-		wins  bool
+		device standIn
+		waits  float64
+		says   string
+		wins   bool
 	}{
-		{device{refusal: errors.New("ptxas refuses sm_70")}, 0, "auto: wasm: xla:cpu cannot run this model here: ptxas refuses sm_70", false},
-		{device{}, 1e9, "auto: wasm: a step of the sampler takes", false},
-		{device{}, -1, "on xla:cpu in packs of 2", true},
+		{standIn{refusal: errors.New("ptxas refuses sm_70")}, 0, "auto: wasm: xla:cpu cannot run this model here: ptxas refuses sm_70", false},
+		{standIn{}, 1e9, "auto: wasm: a step of the sampler takes", false},
+		{standIn{}, -1, "on xla:cpu in packs of 2", true},
 	} {
 		cfg, said := plan.DefaultConfig(), ""
 		cfg.Chains, cfg.Notice = 6, func(line string) { said += line }
@@ -48,23 +48,13 @@ func TestTrySampler(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		choice := &engineChoice{platform: "cpu", leapfrogs: 1, waits: c.waits}
-		adopt(p, trySampler(p, movedTo(t, p, c.device), choice))
-		if !strings.Contains(said, c.says) || c.refusal == nil && !(choice.wasmStep > 0 && choice.step.seconds > 0) {
+		choice := &engineChoice{leapfrogs: 1, waits: c.waits}
+		adopt(p, trySampler(p, p.On(c.device), choice))
+		if !strings.Contains(said, c.says) || c.device.refusal == nil && !(choice.wasmStep > 0 && choice.step.seconds > 0) {
 			t.Errorf("%q and %+v, want %q", said, choice, c.says)
 		}
 		if engines.Of(p.Engines.Main).Vectorises() != c.wins || (p.Chain.HalveSteps == plan.No) != c.wins || (p.Batch == 2 && p.Slots() == 3) != c.wins {
 			t.Errorf("%s: %s in %d packs of %d, halving %s", said, p.Engines.Main.Name(), p.Slots(), p.Batch, p.Chain.HalveSteps)
 		}
 	}
-}
-
-// movedTo returns a copy of a sampler for an XLA engine.
-func movedTo(t *testing.T, p *prepared.Sampler, eng engine.Engine) *prepared.Sampler {
-	t.Helper()
-	q, err := p.On(eng)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return q
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/sampler/lockstep"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/store"
@@ -21,6 +22,9 @@ const (
 	maxEnsemble = 1 << 21
 	// Unless the draws are given, the chains stop after autoDraws in all, but each after Stan's 1,000 to maxAutoDraws.
 	autoDraws, maxAutoDraws = 64_000, 4000
+	// A device's chains are free while a step of all takes at most freeSlowdown times that of one. Derived: their own work then
+	// takes as long as the launches and the data that they share, so no number of chains would be more than twice as fast.
+	freeSlowdown = 2
 )
 
 // Cluster describes the cluster that will run the chains.
@@ -74,11 +78,32 @@ func (p *Plan) onDevice() bool {
 	return p.Facts.Device || p.given.Cluster != nil && p.given.Cluster.Devices
 }
 
+// freeChains returns how many chains a device advances in about the time of one, within half of its memory. That is least times a
+// power of two, up to MaxAutoChains. A cluster's devices count as H200s.
+func (p *Plan) freeChains(least int) int {
+	f := &p.Facts
+	costs := cmp.Or(f.DeviceCosts, engines.DeviceCosts)
+	if !f.F64 {
+		costs = costs.InF32()
+	}
+	step := f.Gradient
+	step.Seconds = p.stepSeconds(f.GradientSeconds)
+	isFree := func(n int) bool {
+		fits := f.DeviceMemory == 0 || float64(n)*step.Bytes <= float64(f.DeviceMemory/2)
+		return fits && StepSeconds(costs, step, n) <= freeSlowdown*StepSeconds(costs, step, 1)
+	}
+	n := least
+	for 2*n <= MaxAutoChains && isFree(2*n) {
+		n *= 2
+	}
+	return n
+}
+
 // ensembleChains returns the number of chains for a kernel that needs many.
 func (p *Plan) ensembleChains() int {
 	n := min(p.given.cores(), MaxAutoChains)
 	if p.onDevice() && !p.given.Series {
-		n = MaxAutoChains
+		n = p.freeChains(lockstep.MinChains)
 	} else if p.Config.Traits().Lockstep && n > lockstep.MinChains {
 		n = p.quickestChains(afterLockstep, lockstep.MinChains, n)
 	}
@@ -121,7 +146,7 @@ func (p *Plan) chooseChains() {
 		c.Chains, where = c.SeparateChains(), fmt.Sprintf("%s, and more than %d chains would not shorten the warmup of %s", where, maxSeparateChains, kernel)
 	}
 	weighed := p.Facts.Starts == 0 && p.Form == InChains && (p.UsesMap || c.Traits().Lockstep)
-	if weighed && c.Chains < min(c.cores(), MaxAutoChains) {
+	if weighed && c.Chains < MaxAutoChains && (p.onDevice() || c.Chains < c.cores()) {
 		where += ", but more chains would cost this model more than they save"
 	}
 	if p.Reasons["chains"] = where; c.Series {
@@ -240,7 +265,7 @@ func (p *Plan) MapChains() int {
 		return c.Chains
 	}
 	if p.onDevice() {
-		return cmp.Or(p.Facts.Starts, p.ensembleChains())
+		return cmp.Or(p.Facts.Starts, min(p.freeChains(maxSeparateChains), p.ensembleChains()))
 	}
 	least := min(c.Chains, maxSeparateChains)
 	return cmp.Or(p.Facts.Starts, p.quickestChains(underMap, least, min(c.cores(), MaxAutoChains)))

@@ -4,6 +4,9 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/drey-sampler/drey/internal/engine/xla"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 )
 
 // cores asks for AutoChains on a machine, and slots on a cluster.
@@ -16,6 +19,19 @@ var quick, slow = all(regression, rows(10)), all(multilevel, rows(2000))
 
 // slower has a gradient of 5 ms, whose bound is four times that.
 var slower = all(slow, func(f *Facts, _ *Config) { f.GradientSeconds = 0.02 })
+
+// t4 is a card with slow f64.
+var t4 = xla.Peaks{F32: 4.1e12, F64: 0.13e12, Bytes: 0.32e12}
+
+func card(p xla.Peaks) edit {
+	return func(f *Facts, _ *Config) { f.DeviceCosts = engines.CardCosts(p) }
+}
+func sharedBytes(n float64) edit   { return func(f *Facts, _ *Config) { f.Gradient.SharedBytes = n } }
+func products(f *Facts, _ *Config) { f.Gradient.Products = f.GradientSeconds }
+func mixed(f *Facts, _ *Config)    { f.F64, f.Mixed = false, true }
+
+// littleMemory has room for 25 chains.
+func littleMemory(f *Facts, _ *Config) { f.Gradient.Bytes, f.DeviceMemory = 1e5, 5e6 }
 
 func TestAutoChains(t *testing.T) {
 	for _, c := range []struct {
@@ -37,6 +53,12 @@ func TestAutoChains(t *testing.T) {
 		{"empty cluster", all(slower, slots(0)), "split, 128 × 1000, 400", "structure audit map"},
 		{"devices", all(slow, cores(2), onXLA, onCluster(Cluster{Slots: 2, Devices: true})), "split, 128 × 1000, 400", "structure audit map"},
 		{"local device", all(slow, cores(2), onDevice), "split, 128 × 1000, 400", "structure audit map"},
+		{"device, slower gradient", all(slower, cores(2), onDevice), "split, 8 × 4000, 400", "structure audit map"},
+		{"device, refused map", all(slower, refused, cores(2), onDevice), "lockstep, 16 × 4000, 400", "structure audit map"},
+		{"device, shared data", all(slower, cores(2), onDevice, sharedBytes(1e9)), "split, 64 × 1000, 400", "structure audit map"},
+		{"consumer's card", all(slow, cores(2), onDevice, products, card(t4)), "split, 32 × 2000, 400", "structure audit map"},
+		{"consumer's card, mixed", all(slow, cores(2), onDevice, products, card(t4), mixed), "split, 128 × 1000, 400", "structure audit map"},
+		{"small memory", all(slow, cores(2), onDevice, littleMemory), "split, 16 × 4000, 400", "structure audit map"},
 		{"many parameters", all(parameters(50_000, 3), rows(10), solver, refused, cores(128)), "lockstep, 41 × 1000, 400", "structure audit map"},
 		{"very many parameters", all(parameters(1e6, 3), rows(10), cores(128)), "split, 15 × 4000, 400", "structure audit map"},
 		{"given length", all(quick, cores(2), func(_ *Facts, c *Config) { c.DrawsGiven, c.StopESS = true, 2000 }), "lockstep, 16 × 1000, 2000", "structure audit"},

@@ -48,7 +48,7 @@ func (p *Plan) nutsSeconds(steps float64) float64 {
 // attemptBudget returns the most gradients that work on the host may take before a run of so many transitions, such as a
 // failed attempt to fit a transport map.
 func (p *Plan) attemptBudget(transitions, gradientSeconds float64) int {
-	steps := min(math.Round(nutsStepsFactor*math.Cbrt(float64(p.Facts.Dimension))), nutsMaxSteps)
+	steps := p.nutsSteps()
 	negligible := min(negligibleSeconds/p.hostSeconds(gradientSeconds), smallFit)
 	if p.Facts.Loops.Adaptive { // only a run that is shorter than a small fit lowers the budget
 		negligible = max(negligible, min(transitions*steps, smallFit))

@@ -138,7 +138,7 @@ var defaults = []struct {
 	}},
 
 	// Package prepared chooses these from the machine, and from the rows that it finds, and records why.
-	{"engine", described("wasm, or XLA if it is installed and measures faster")},
+	{"engine", described("wasm, or XLA if it is installed and should end the run sooner")},
 	{"batch", described("1; a few for large data; many on XLA")},
 	{"subsample", described("the model's own, or at least 1,000 rows of the largest plate")},
 

@@ -1,6 +1,10 @@
 package plan
 
-import "github.com/drey-sampler/drey/internal/settings"
+import (
+	"github.com/drey-sampler/drey/internal/compiler/workload"
+	"github.com/drey-sampler/drey/internal/execute/engines"
+	"github.com/drey-sampler/drey/internal/settings"
+)
 
 // Facts are what Decide knows besides the settings. They describe the model after sufficient statistics have replaced
 // what rows they can, and before its rows are split, shared or expanded.
@@ -10,6 +14,7 @@ type Facts struct {
 	// GradientSeconds is an upper bound on the time of a gradient on wasm, from the operations of its program. With
 	// loops of unknown length, it holds at an initial point.
 	GradientSeconds float64
+	Gradient        workload.Estimate // its work in full, of which GradientSeconds are the Seconds
 	Loops           Loops
 
 	Rows                 int   // length of the longest array that a gradient reads
@@ -38,6 +43,10 @@ type Facts struct {
 	XLATrial bool
 
 	Starts int // the length of a list of initial values, if AutoChains must follow it; otherwise 0
+	// DeviceCosts and DeviceMemory are those of this machine's device if the run has AutoChains, which alone may depend on
+	// them. Otherwise they are zero.
+	DeviceCosts  engines.Costs
+	DeviceMemory int64
 
 	// The rest are nil until a plan has asked for them.
 	Structure  *Structure

@@ -10,6 +10,22 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 )
 
+// A Chooser returns the engine of a run, or nil for wasm. It gets the sampler before any measurement, with the plan that would
+// apply if they found nothing. The run then goes on as if the settings had named that engine.
+type Chooser func(traced *Sampler) engine.Engine
+
+// chooseEngine asks the Chooser, once the facts that don't depend on the engine are known.
+func (b *builder) chooseEngine() {
+	if b.choose == nil {
+		return
+	}
+	traced := *b.Sampler
+	traced.Plan, _ = plan.Decide(b.given, b.facts) // decide reports the error
+	if eng := b.choose(&traced); eng != nil {
+		b.Engines = engines.SetOf(eng)
+	}
+}
+
 // suitEngine calls SuitDevice if the chains of a local run are on one.
 func (p *Sampler) suitEngine() error {
 	if !engines.OnDevice(p.Engines.Main) {
@@ -35,11 +51,11 @@ func (p *Sampler) SuitDevice() error {
 	return nil
 }
 
-// offerXLAPlan sets XLAPlan. A run whose engine is left to drey is planned for wasm, so that a plugin changes nothing unless
-// the run moves to it. But the forms that divide a gradient among cores are slow on XLA, which therefore gets a second
-// plan from the same measurements. It is made only if the run is long enough for a trial.
+// offerXLAPlan sets XLAPlan, if the only plugin is for CPUs. A run whose engine is left to drey is planned for wasm, so that the plugin
+// changes nothing unless the run moves to it. But shared rows are slow on XLA, which therefore gets a second plan from the same
+// measurements. It is made only if the run is long enough for a trial.
 func (b *builder) offerXLAPlan() error {
-	if _, ok := engines.BestPlatform(); !ok || b.given.Engine != engines.Auto || b.given.Cluster != nil {
+	if platform, _ := engines.BestPlatform(); platform != "cpu" || b.given.Engine != engines.Auto || b.given.Cluster != nil || b.choose != nil {
 		return nil
 	}
 	starts := slices.Clone(b.Starts) // build changes them
@@ -67,14 +83,11 @@ func (b *builder) offerXLAPlan() error {
 	return nil
 }
 
-// On returns a copy of the sampler for an XLA engine.
-func (p *Sampler) On(eng engine.Engine) (*Sampler, error) {
+// On returns a copy of the sampler for XLA on a CPU.
+func (p *Sampler) On(eng engine.Engine) *Sampler {
 	q := *p
 	q.Engines.Main, q.Plan = eng, p.OnXLA()
 	q.Chain.HalveSteps = q.Config.HalveSteps
-	if err := q.suitEngine(); err != nil {
-		return nil, err
-	}
 	q.setBatch()
-	return &q, nil
+	return &q
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/rows/pass"
@@ -27,7 +28,29 @@ func (b *builder) deriveFacts() (err error) {
 	if b.base, err = b.target(); err != nil {
 		return err
 	}
-	b.wholeBatches = engines.Of(b.Engines.Main).Vectorises() || c.Lanes
+	f.Dimension = b.Bundle.Manifest.Dimension
+	for _, s := range b.Bundle.Manifest.Sites {
+		if s.IsLatent() && len(s.Shape) > 0 {
+			f.LongestAxis = max(f.LongestAxis, slices.Max(s.Shape))
+		}
+	}
+	b.describeBase()
+	f.F64, f.Gibbs, f.BlackBox, f.Minibatches = m.Precision() == model.F64, b.UsesGibbs(), m.BlackBox() != nil, b.subsamples()
+	f.CustomGradient, f.Unsearchable, f.Fit = b.Bundle.Density == nil, b.unsearchable(), b.Config.Fit
+	f.Mixed = m.Precision() == model.Mixed
+	if c.AutoChains {
+		f.Starts = initial.Listed(c.Init)
+	}
+
+	b.chooseEngine() // nothing above may depend on the engine
+	f.XLA = engines.Of(b.Engines.Main).Vectorises() || c.Lanes
+	f.Device = engines.Of(b.Engines.Main).Device
+	f.HoldsRows = engines.OnDevice(b.Engines.Main)
+	if c.AutoChains && f.HoldsRows {
+		f.DeviceCosts = engines.CostsHere(b.Engines.Main.Name())
+		f.DeviceMemory = engine.DevicesOf(b.Engines.Main).Memory
+	}
+	b.wholeBatches = f.XLA
 	b.inChains, b.rows = sync.OnceValues(b.arrangeRows), sync.OnceValues(func() (shards.Table, error) { return m.PrepareRows(*c) })
 	b.offerPosterior()
 	if len(c.Transport.Text) > 0 { // the guide is part of the density that the chains see
@@ -35,34 +58,28 @@ func (b *builder) deriveFacts() (err error) {
 			return err
 		}
 		b.inChains = func() (*model.Reduced, error) { return b.base, nil }
+		b.describeBase()
 	}
-	f.Dimension, f.GradientSeconds = b.Bundle.Manifest.Dimension, f.Loops.Estimate(b.base.LogDensity).Seconds
-	for _, s := range b.Bundle.Manifest.Sites {
-		if s.IsLatent() && len(s.Shape) > 0 {
-			f.LongestAxis = max(f.LongestAxis, slices.Max(s.Shape))
-		}
-	}
+	b.openExplorer()
+	f.BlockSums, err = b.hasBlockSums()
+	return err
+}
+
+// describeBase sets the facts that depend on the programs of base, and on the data that they read.
+func (b *builder) describeBase() {
+	f := &b.facts
+	f.Gradient = f.Loops.Estimate(b.base.LogDensity)
+	f.GradientSeconds = f.Gradient.Seconds
+	f.Rows = 0
 	for _, column := range b.base.Read {
 		if len(column.Shape) > 0 {
 			f.Rows = max(f.Rows, column.Shape[0])
 		}
 	}
-	if f.OutOfCore = m.Rows != nil; f.OutOfCore {
-		f.Rows = m.Rows.Len()
+	if f.OutOfCore = b.Model.Rows != nil; f.OutOfCore {
+		f.Rows = b.Model.Rows.Len()
 	}
 	f.DataBytes, f.SufficientStatistics = int64(modeldata.BytesOf(b.base.Read)), len(b.base.Sums) > 0
-	f.F64, f.Gibbs, f.BlackBox, f.Minibatches = m.Precision() == model.F64, b.UsesGibbs(), m.BlackBox() != nil, b.subsamples()
-	f.CustomGradient, f.Unsearchable, f.Fit = b.Bundle.Density == nil, b.unsearchable(), b.Config.Fit
-	f.XLA = engines.Of(b.Engines.Main).Vectorises() || c.Lanes
-	f.Device = engines.Of(b.Engines.Main).Device
-	f.HoldsRows = engines.OnDevice(b.Engines.Main)
-	f.Mixed = m.Precision() == model.Mixed
-	if c.AutoChains {
-		f.Starts = initial.Listed(c.Init)
-	}
-	b.openExplorer()
-	f.BlockSums, err = b.hasBlockSums()
-	return err
 }
 
 // target returns the density that the chains evaluate, with sufficient statistics if it has any.

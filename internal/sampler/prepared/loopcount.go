@@ -43,6 +43,12 @@ func (p *Sampler) countLoops() plan.Loops {
 	return loops
 }
 
+// LoopsMayBeEndless reports whether the count was cut off, in loops that no solver's tolerance or limit ends.
+func LoopsMayBeEndless(f plan.Facts) bool {
+	const rounding = 0.99 // sufficient statistics may also have shortened an iteration
+	return !f.Loops.Adaptive && f.Loops.Iterations > 1 && f.Loops.Iterations*f.Gradient.Iteration >= rounding*maxCountedSeconds
+}
+
 // loopSeconds returns the bound on the time of a gradient's loops at the initial points of the first chain. Their seed is
 // fixed, so that drey check and all runs of a model agree.
 func (p *Sampler) loopSeconds() (float64, error) {

@@ -76,9 +76,9 @@ func (p *Sampler) setBatch() {
 	switch {
 	case p.Config.Engine != engines.Auto:
 	case engines.Of(p.Engines.Main).Vectorises():
-		p.Reasons["engine"] = "XLA is installed, and measured faster than wasm or can run a model that wasm cannot"
+		p.Reasons["engine"] = "XLA is installed, and should end the run sooner than wasm or can run a model that wasm cannot"
 	default:
-		p.Reasons["engine"] = "wasm needs no installation and compiles quickly, and no XLA engine was measured to be faster"
+		p.Reasons["engine"] = "wasm needs no installation and compiles quickly, and no XLA engine should end the run sooner"
 	}
 }
 

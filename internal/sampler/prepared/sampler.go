@@ -1,6 +1,6 @@
 // Package prepared executes plans. [New] traces a model, checks the settings against it, derives the facts that package plan
 // decides from, has the measurements made that it asks for, and builds the programs of the final plan. Package explore
-// measures the posterior. The resulting [Sampler] goes to package autoengine, and then to dispatch.
+// measures the posterior. The resulting [Sampler] goes to package dispatch.
 package prepared
 
 import (
@@ -42,7 +42,7 @@ type Sampler struct {
 	Arranged     bool                // Run has sorted and split rows
 	Divided      bool                // Run has subjects in parts
 	SampledModes []store.SampledMode // between which the chains jump
-	// XLAPlan makes the sampler to try on XLA. It is nil if the engine is not left to drey, and keeps the measurements alive.
+	// XLAPlan makes the sampler to try on XLA for CPUs. It is nil if that is no candidate, and keeps the measurements alive.
 	XLAPlan func() (*Sampler, error)
 	// Seconds are those of the stages before compilation.
 	Seconds store.Seconds
@@ -78,6 +78,7 @@ type builder struct {
 	expanded     *model.Reduced
 
 	jobs      task.Runner // nil if this process makes all measurements
+	choose    Chooser     // nil if the settings name the engine
 	unplanned bool        // see Unplanned
 }
 
@@ -85,7 +86,20 @@ type builder struct {
 func New(cfg plan.Config, m modeldata.Model) (*Sampler, error) { return NewWith(nil, cfg, m) }
 
 // NewWith is New with the same result, but leaves a slow audit and fit to a cluster's workers, unless jobs is nil.
-func NewWith(jobs task.Runner, cfg plan.Config, m modeldata.Model) (_ *Sampler, err error) {
+func NewWith(jobs task.Runner, cfg plan.Config, m modeldata.Model) (*Sampler, error) {
+	p, err := unannounced(jobs, nil, cfg, m)
+	if err == nil {
+		p.Announce()
+	}
+	return p, err
+}
+
+// NewOn is New for a run whose engine is left to drey. The caller may still discard the sampler, and calls Announce if it does not.
+func NewOn(choose Chooser, cfg plan.Config, m modeldata.Model) (*Sampler, error) {
+	return unannounced(nil, choose, cfg, m)
+}
+
+func unannounced(jobs task.Runner, choose Chooser, cfg plan.Config, m modeldata.Model) (_ *Sampler, err error) {
 	traced := time.Now()
 	if m.Rows != nil {
 		m.Rows.Jobs = jobs
@@ -94,7 +108,7 @@ func NewWith(jobs task.Runner, cfg plan.Config, m modeldata.Model) (_ *Sampler, 
 	if err != nil {
 		return nil, err
 	}
-	b := &builder{Sampler: p, jobs: jobs}
+	b := &builder{Sampler: p, jobs: jobs, choose: choose}
 	defer func() { err = cmp.Or(err, b.explorer.Close()) }()
 	if err := b.execute(); err != nil {
 		return nil, err
@@ -102,7 +116,6 @@ func NewWith(jobs task.Runner, cfg plan.Config, m modeldata.Model) (_ *Sampler, 
 	m.ReleaseGarbage()
 	b.finishSeconds(traced)
 	p.modeSearch = b.explorer.ModeSearch
-	p.announce()
 	return p, nil
 }
 
@@ -136,8 +149,8 @@ func (b *builder) execute() error {
 // PlanLabel begins the notice that summarises the plan.
 const PlanLabel = "plan: "
 
-// announce reports what the user should know before the chains start, and last the plan.
-func (p *Sampler) announce() {
+// Announce reports what the user should know before the chains start, and last the plan.
+func (p *Sampler) Announce() {
 	m, c := p.Model, &p.Config
 	if m.Notice != nil {
 		for _, line := range slices.Concat(m.UnsummarisedNotes(), m.Unnamed(&p.Bundle.Manifest), p.Bundle.Notes, p.subsampleNotes(), p.fixedParams(), p.unreadRows(), p.kernelAdvice()) {
