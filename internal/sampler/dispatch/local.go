@@ -130,6 +130,7 @@ func drawSeconds(p *prepared.Sampler, width int, onDevice bool) float64 {
 	costs := engines.DeviceCosts
 	costs.Byte *= slowCard
 	costs.Operation *= slowCard
+	costs.Product *= slowCard * slowCard // nothing hides slow f64 there
 	step := plan.StepSeconds(costs, p.Facts.Loops.Estimate(p.Run.LogDensity), width)
 	if s := p.Run.Surrogate; p.Config.UsesPasses() && s != nil && s.Sum != nil {
 		step += costs.Seconds(pass.Work(s, p.Facts.Loops.Iterations), width)
