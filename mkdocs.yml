@@ -96,6 +96,7 @@ nav:
       - inference/large-data.md
       - inference/many-parameters.md
       - inference/gpus-and-tpus.md
+      - inference/subsampling-on-gpus.md
   - Clusters:
       - clusters/concepts.md
       - clusters/kubernetes.md

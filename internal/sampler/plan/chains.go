@@ -134,6 +134,8 @@ func (p *Plan) chooseChains() {
 		c.Chains, where = p.Facts.Starts, "each has its initial values"
 	case c.Traits().ManyChains:
 		c.Chains, where = p.ensembleChains(), fmt.Sprintf("%s, and %s gains from %d to %d chains", where, kernel, lockstep.MinChains, MaxAutoChains)
+	case p.UsesMap && p.onDevice():
+		c.Chains = p.MapChains()
 	case p.movesInStep(), p.UsesMap && p.Facts.OutOfCore: // their warmup is short, and eight fill the lanes of a pass
 		c.Chains, where = maxSeparateChains, "the chains share each pass over the rows"
 	case p.Form == SharedRows || p.Form == Taylor:
