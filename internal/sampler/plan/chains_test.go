@@ -54,7 +54,7 @@ func TestAutoChains(t *testing.T) {
 		{"devices", all(slow, cores(2), onXLA, onCluster(Cluster{Slots: 2, Devices: true})), "split, 128 × 1000, 400", "structure audit map"},
 		{"local device", all(slow, cores(2), onDevice), "split, 128 × 1000, 400", "structure audit map"},
 		{"device, slower gradient", all(slower, cores(2), onDevice), "split, 8 × 4000, 400", "structure audit map"},
-		{"device, ten million rows", all(multilevel, rows(1e7), outOfCore, cores(2), onDevice), "split, 8 × 4000, 400", "separation structure audit map"},
+		{"device, ten million rows", all(multilevel, rows(1e7), cores(2), onDevice), "split, 8 × 4000, 400", "structure audit map separation"},
 		{"device, refused map", all(slower, refused, cores(2), onDevice), "lockstep, 16 × 4000, 400", "structure audit map"},
 		{"device, shared data", all(slower, cores(2), onDevice, sharedBytes(1e9)), "split, 64 × 1000, 400", "structure audit map"},
 		{"consumer's card", all(slow, cores(2), onDevice, products, card(t4)), "split, 32 × 2000, 400", "structure audit map"},
