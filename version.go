@@ -66,7 +66,7 @@ import (
 //go:embed internal/posterior/structure/*[^s]t.go internal/posterior/structure/*[^t].go
 //go:embed internal/posterior/structure/coordinates/*[^s]t.go internal/posterior/structure/coordinates/*[^t].go
 //go:embed internal/rows/coreset/*[^s]t.go internal/rows/coreset/*[^t].go
-//go:embed internal/rows/pass/*[^t].go
+//go:embed internal/rows/pass/*[^s]t.go internal/rows/pass/*[^t].go
 //go:embed internal/rows/rowprogram/*[^t].go
 //go:embed internal/rows/team/*[^t].go
 //go:embed internal/rows/totals/*[^t].go

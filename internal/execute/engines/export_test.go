@@ -13,10 +13,3 @@ func AddRow(t *testing.T, e engine.Engine, traits Traits) {
 	table = append(slices.Clip(table), row{e.Name(), traits, always(e)})
 	t.Cleanup(func() { table = before })
 }
-
-// MoveToMain makes a stage follow the chains until the end of a test.
-func MoveToMain(t *testing.T, stage Stage) {
-	before := onMain[stage]
-	onMain[stage] = true
-	t.Cleanup(func() { onMain[stage] = before })
-}

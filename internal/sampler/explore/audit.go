@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/engine"
-	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/execute/watchdog"
 	"github.com/drey-sampler/drey/internal/posterior/audit"
 	"github.com/drey-sampler/drey/internal/posterior/modemass"
@@ -118,7 +117,7 @@ func (e *Explorer) runAudit() error {
 		o.SubsampleBudget = e.AuditBudget(seconds)
 		o.SubsampleBudget.Total = total
 	}
-	if o.Engine, err = e.watched(engines.Modes, d.Run); err != nil {
+	if o.Engine, err = e.watched(d.Run); err != nil {
 		return err
 	}
 	if o.Starts, err = e.Positions(0); err != nil {
@@ -214,12 +213,12 @@ func (e *Explorer) hostThreads() int {
 	return min(e.Threads, runtime.GOMAXPROCS(0))
 }
 
-// watched returns the engine of a stage, under a watchdog if the model has loops of unknown length. An interrupt ends such a loop,
+// watched returns the host's engine, under a watchdog if the model has loops of unknown length. An interrupt ends such a loop,
 // and so does loopTimeout. NUTS then runs, and names the loop if it meets it too.
-func (e *Explorer) watched(stage engines.Stage, run *model.Reduced) (engine.Engine, error) {
+func (e *Explorer) watched(run *model.Reduced) (engine.Engine, error) {
 	timeout, err := e.loopTimeout()
 	if err != nil || !e.Bundle.LogDensity.Body.Contains(tensor.OpWhile) {
-		return e.Engines.For(stage), err
+		return e.Engines.Host, err
 	}
 	w := watchdog.New(watchdog.Config{
 		LogDensity: run.LogDensity,
@@ -229,7 +228,7 @@ func (e *Explorer) watched(stage engines.Stage, run *model.Reduced) (engine.Engi
 		Halted:     func() bool { return e.Given.Context.Err() != nil },
 	})
 	w.Hold()
-	return w.Engine(e.Engines.For(stage)), nil
+	return w.Engine(e.Engines.Host), nil
 }
 
 // loopTimeout returns the time after which an open loop ends a measurement, or 0 if none does. Chains could not finish a

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/posterior/audit"
 	"github.com/drey-sampler/drey/internal/posterior/marginal"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
@@ -82,7 +81,7 @@ func (e *Explorer) joinModes(fit *plan.MapFit) (*transportmap.Map, error) {
 // fitMode fits a map to a run that is restricted to one mode of p: a regression map, or else a block map.
 func (e *Explorer) fitMode(run *model.Reduced, p *marginal.Problem, mode audit.SeparateMode) (r *transportmap.Result, err error) {
 	o := transportmap.Options{TargetAccept: e.Given.TargetAccept, Seed: *e.Given.Seed, Chains: e.MapChains(), Threads: e.hostThreads(), Thorough: true}
-	if o.Engine, err = e.watched(engines.MapFit, run); err != nil {
+	if o.Engine, err = e.watched(run); err != nil {
 		return nil, err
 	}
 	err = errNoKindOfMap

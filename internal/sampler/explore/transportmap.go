@@ -3,7 +3,6 @@ package explore
 import (
 	"errors"
 
-	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/posterior/audit"
 	"github.com/drey-sampler/drey/internal/posterior/marginal"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
@@ -87,7 +86,7 @@ func (e *Explorer) attemptMap(starts pilotStarts) (*attempt, error) {
 	} else if err != nil {
 		return nil, err
 	}
-	if o.Engine, err = e.watched(engines.MapFit, run); err != nil {
+	if o.Engine, err = e.watched(run); err != nil {
 		return nil, err
 	}
 	fit.Reason = chain.Guard(func() (err error) {

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/posterior/audit"
 	"github.com/drey-sampler/drey/internal/posterior/density"
 	"github.com/drey-sampler/drey/internal/posterior/jumps"
@@ -126,7 +125,7 @@ func (p *Sampler) OpenDensity() (*density.Optimiser, error) {
 	if err != nil {
 		return nil, err
 	}
-	return density.OpenOptimiser(p.Engines.For(engines.Modes), run.Bundle, run.Columns, density.History)
+	return density.OpenOptimiser(p.Engines.Host, run.Bundle, run.Columns, density.History)
 }
 
 // normalisedRun returns the model's bundle with all normalising constants and in its own coordinates. That is usually

@@ -179,7 +179,7 @@ func (p *Sampler) OpenLogDensity() (*LogDensity, error) {
 }
 
 func (p *Sampler) compileLogDensity(f *tensor.Func, columns []dataset.Column) (*LogDensity, error) {
-	values, err := density.OpenValues(p.Engines.For(engines.Checks), f, columns)
+	values, err := density.OpenValues(p.Engines.Host, f, columns)
 	if err != nil {
 		return nil, err
 	}
