@@ -10,7 +10,7 @@ import (
 
 const (
 	// panelRows are the rows that one kernel factorises. Each of its threads repeats their triangle, whose code grows as
-	// the cube. Tuned: with 4 a factor of 2,000 rows takes over 2,000 kernels, and with 16 XLA splits the kernel.
+	// the cube. With 4, a factor of 2,000 rows would take over 2,000 kernels.
 	panelRows = 8
 	// blockRows bounds the rows of a block, between which there are matrix products. It is a tile of cuBLAS.
 	blockRows = 128

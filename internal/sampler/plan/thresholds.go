@@ -117,7 +117,7 @@ const (
 	nutsPerStiffness = 8
 )
 
-// The kernels that a GPU or TPU launches. Estimates, with no case on either side (ADR 0096).
+// The kernels that a GPU or TPU launches. Estimates, with no case on either side (ADR 0120).
 const (
 	// A leapfrog step has stepKernels besides those of its gradient, which has fewestGradientKernels in a small model.
 	stepKernels, fewestGradientKernels = 25, 5
