@@ -79,7 +79,8 @@ func compileStep(t *testing.T, target *xlaengine.Target, module string, plain bo
 // TestGPULargeModels compares a step of NUTS, as a cluster's GPU worker gets it, with NumPyro's.
 func TestGPULargeModels(t *testing.T) {
 	const chains = 8
-	const mostOfCrossed = 300_000_000 // bytes, of which one array of rows by chains, written and read, would be 128 MB
+	// With the default metric a step moves 150 MB more than with a diagonal one. An array of rows by chains would add 128.
+	const mostOfCrossed = 400_000_000
 	target := openTarget(t, "NVIDIA H200 141GB HBM3e")
 	for _, name := range []string{"tennis", "crossed", "irt", "logistic"} {
 		t.Run(name, func(t *testing.T) {

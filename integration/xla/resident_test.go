@@ -65,7 +65,7 @@ func TestBlocksStayOnDevices(t *testing.T) {
 	for _, c := range []struct {
 		devices string
 		allStay bool
-	}{{"1x24MB", false}, {"3x24MB", true}, {"4x24MB", true}} {
+	}{{"1x28MB", false}, {"3x28MB", true}, {"4x28MB", true}} {
 		eng, program, table := tableOnDevices(t, c.devices, rows)
 		holder, err := pass.Local(eng, program, table, 1)
 		if err != nil {
