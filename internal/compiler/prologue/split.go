@@ -20,6 +20,9 @@ const (
 	// A vector that is shortVector times smaller than the array it derives from is stored even if it is cheap. It takes little
 	// memory, and might otherwise take a kernel.
 	shortVector = 2
+	// An elementwise result beyond mostWideBytes is recomputed if it is mostWidening times as large as its sources, as a basis
+	// of many functions is. A kernel that reads it never needs all of it in memory. Resource bounds.
+	mostWideBytes, mostWidening = 128 << 20, 8
 	// mostSources bounds the arrays from which a value is recomputed, and so the time of the analysis.
 	mostSources = 16
 )
@@ -149,7 +152,8 @@ func (s *splitter) costOf(v tensor.Value) cost {
 	if !needsMemory && !isView(n) {
 		savesReads := len(c.sources) > mostSources || bytesOf(c.sources...) >= leastSaving*bytesOf(v)
 		isShort := v.Rank() == 1 && v.Size() <= c.largest/shortVector
-		needsMemory = !isCheap(n) || savesReads || isShort
+		isWide := n.Op.IsElementwise() && bytesOf(v) > max(mostWideBytes, mostWidening*bytesOf(c.sources...))
+		needsMemory = (!isCheap(n) || savesReads || isShort) && !isWide
 		c.isStored = needsMemory && c.largest >= LeastElements
 	}
 	if needsMemory {

@@ -85,3 +85,21 @@ func run(t *testing.T, f *tensor.Func, args ...*tensor.Array) []*tensor.Array {
 	}
 	return out
 }
+
+// TestWideValuesAreRecomputed checks that a radial basis of many rows is not stored, although it is expensive.
+func TestWideValuesAreRecomputed(t *testing.T) {
+	const centres = 200
+	for rows, wantStored := range map[int]bool{LeastElements: true, 1e7: false} {
+		params := []tensor.Param{{DType: tensor.F64, Shape: []int{centres}}, {DType: tensor.F64, Shape: []int{rows, 1}}}
+		f, err := tensor.Trace("basis", tensor.F64, params, func(v []tensor.Value) []tensor.Value {
+			basis := v[1].Sub(tensor.Iota(tensor.F64, 0, centres)).Square().Neg().Exp()
+			return []tensor.Value{basis.Mul(v[0]).Sum(1)}
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if prologue, _, err := Split(f, []int{1}); err != nil || (prologue != nil) != wantStored {
+			t.Errorf("%d rows: something is stored: %t; error %v", rows, prologue != nil, err)
+		}
+	}
+}
