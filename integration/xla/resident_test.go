@@ -18,6 +18,7 @@ import (
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/run/local/localtest"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -65,7 +66,7 @@ func TestBlocksStayOnDevices(t *testing.T) {
 	for _, c := range []struct {
 		devices string
 		allStay bool
-	}{{"1x28MB", false}, {"3x28MB", true}, {"4x28MB", true}} {
+	}{{"1x32MB", false}, {"3x32MB", true}, {"4x32MB", true}} {
 		eng, program, table := tableOnDevices(t, c.devices, rows)
 		holder, err := pass.Local(eng, program, table, 1)
 		if err != nil {
@@ -220,5 +221,14 @@ func TestLargeZerosDoNotCross(t *testing.T) {
 	}
 	if got, copied := tensor.F64.Float(sum), engines.Usage(eng).BytesToDevice; got != length || copied > 0 {
 		t.Errorf("the second run sums to %v, and %d bytes were copied", got, copied)
+	}
+}
+
+// TestFullDeviceIsNoFinding checks that a pass that runs out of memory ends the run, and doesn't cost it its map.
+func TestFullDeviceIsNoFinding(t *testing.T) {
+	cfg := onVirtual(t, "1x1MB")
+	cfg.Kernel = plan.KernelAuto
+	if _, err := prepared.New(cfg, groupedModel(t, 600_000)); !errors.Is(err, engine.ErrOutOfMemory) {
+		t.Errorf("the plan's error is %v", err)
 	}
 }

@@ -106,6 +106,6 @@ type Keeper interface {
 	Lend(result int) any
 
 	// Borrow makes what a session on the same device has lent the elements of a parameter, without copying them. The
-	// parameter must not be donated. It holds them until the lender's next Keep or Close.
+	// parameter must not be donated. It holds them until the lender's next Keep, also if the lender is closed first.
 	Borrow(param int, lent any) error
 }

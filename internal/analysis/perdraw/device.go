@@ -62,20 +62,44 @@ func OnDevice(name string, w Work) (engine.Engine, []*Batch) {
 	if !MayHaveDevice(name) || w.Draws == 0 {
 		return nil, nil
 	}
-	width := w.width()
-	if !devicePays(w, width) {
+	if !devicePays(w, w.width()) {
 		return nil, nil
 	}
 	eng, err := openEngine(name, 0)
 	if err != nil || !engines.OnDevice(eng) {
 		return nil, nil
 	}
-	first, err := w.compile(eng, width)
+	return w.batchesOn(eng)
+}
+
+// OnXLA is OnDevice for work that the host can't take, as when its data exceed wasm's memory. A plugin for CPUs serves too.
+func OnXLA(name string, w Work) (engine.Engine, []*Batch) {
+	if !MayHaveDevice(name) || w.Draws == 0 {
+		return nil, nil
+	}
+	eng, err := openEngine(name, 0)
 	if err != nil {
 		return nil, nil
 	}
+	return w.batchesOn(eng)
+}
+
+// batchesOn returns as many batches as the engine's devices have room for, with the temporaries of their calls.
+func (w Work) batchesOn(eng engine.Engine) (engine.Engine, []*Batch) {
+	first, err := w.compile(eng, w.width())
+	if err != nil {
+		return nil, nil
+	}
+	each := int64(sessionsPerDevice)
+	if memory := engine.DevicesOf(eng).Memory; memory > 0 {
+		each = min(each, memory/max(1, first.Evaluator.SessionBytes()))
+	}
 	batches := []*Batch{first}
-	for len(batches) < min(w.Chains, sessionsPerDevice*max(1, engines.Devices(eng))) {
+	if each == 0 {
+		_ = Close(batches) // it has computed nothing
+		return nil, nil
+	}
+	for len(batches) < min(w.Chains, int(each)*max(1, engines.Devices(eng))) {
 		next, err := first.Fork()
 		if err != nil { // the device has no room for another copy of the data
 			break

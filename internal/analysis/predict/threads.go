@@ -33,20 +33,32 @@ func (t *threads) close() error {
 
 // open compiles the programs, and sets the engine. The caller closes the result.
 func (p *predictor) open() (_ *threads, err error) {
-	if perdraw.MayHaveDevice(p.sampledOn) {
-		f, err := p.fromLatent()
-		if err != nil {
+	if !perdraw.MayHaveDevice(p.sampledOn) {
+		return p.openOnHost()
+	}
+	f, err := p.fromLatent()
+	if err != nil {
+		return nil, err
+	}
+	work := perdraw.Work{
+		Program: f, Varying: len(f.In) - len(p.columns), Columns: p.columns,
+		Chains: p.from.Chains, Draws: p.from.Draws, Passes: 1,
+	}
+	eng, batches := perdraw.OnDevice(p.sampledOn, work)
+	if batches == nil {
+		t, err := p.openOnHost()
+		if err == nil {
+			return t, nil
+		}
+		if eng, batches = perdraw.OnXLA(p.sampledOn, work); batches == nil {
 			return nil, err
 		}
-		work := perdraw.Work{
-			Program: f, Varying: len(f.In) - len(p.columns), Columns: p.columns,
-			Chains: p.from.Chains, Draws: p.from.Draws, Passes: 1,
-		}
-		if device, batches := perdraw.OnDevice(p.sampledOn, work); batches != nil {
-			p.engine = device
-			return &threads{draw: batches}, nil
-		}
 	}
+	p.engine = eng
+	return &threads{draw: batches}, nil
+}
+
+func (p *predictor) openOnHost() (_ *threads, err error) {
 	t := &threads{}
 	if t.draw, err = p.onHost(p.program, p.from.Chains); err != nil || !p.takesPosition() {
 		return t, err

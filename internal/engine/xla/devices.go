@@ -121,7 +121,8 @@ func (x *executable) NewSessionOn(device int) (engine.Session, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: session: %w", x.f.Name, err)
 	}
-	s := &session{f: x.f, x: x, device: device}
+	s := &session{f: x.f, x: x, device: device, held: x.residentBytes(), borrowed: map[int]bool{}}
+	s.users.Store(1)
 	if s.call, err = x.program.NewCallOn(device, x.in, x.out, x.donate, x.meters.of[device].moved); err == nil {
 		s.prologue, err = x.prologue.newCall(device)
 	}
@@ -150,11 +151,24 @@ func (s *session) Run() error {
 	return s.explain("run", s.call.Run())
 }
 
-// Close frees the parameters and results on the device.
+// Close frees the parameters and results on the device, once no borrower is open. A call that the watchdog has abandoned may
+// still read them.
 func (s *session) Close() error {
-	if !s.closed {
-		s.closed = true
-		s.x.devices.give(s.device, s.x.residentBytes())
+	if s.closed {
+		return nil
 	}
+	s.closed = true
+	err := s.release()
+	for _, lender := range s.lenders {
+		err = errors.Join(err, lender.release())
+	}
+	return err
+}
+
+func (s *session) release() error {
+	if s.users.Add(-1) > 0 {
+		return nil
+	}
+	s.x.devices.give(s.device, s.held)
 	return s.explain("close", errors.Join(s.call.Destroy(), s.prologue.destroy()))
 }

@@ -10,6 +10,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/drey-sampler/drey/internal/compiler/cost"
 	"github.com/drey-sampler/drey/internal/compiler/lower"
@@ -238,6 +239,13 @@ type session struct {
 	x        *executable
 	device   int
 	closed   bool
+
+	// users counts the session itself, and the open sessions that have borrowed from it. The last one frees its memory.
+	users   atomic.Int32
+	lenders []*session
+
+	held     int64        // the bytes that it has taken from devices
+	borrowed map[int]bool // the parameters that those leave out
 }
 
 var _ engine.Keeper = (*session)(nil)
@@ -300,6 +308,15 @@ func (s *session) Borrow(param int, lent any) error {
 	}
 	if err := engine.CheckPut(s.f, param, engine.SizeOf(l.from.f.Out[l.result])); err != nil {
 		return err
+	}
+	if l.from != s && !slices.Contains(s.lenders, l.from) {
+		l.from.users.Add(1)
+		s.lenders = append(s.lenders, l.from)
+	}
+	if size := int64(engine.SizeOf(s.f.In[param])); !s.borrowed[param] && size <= s.held {
+		s.borrowed[param] = true
+		s.held -= size
+		s.x.devices.give(s.device, size)
 	}
 	s.prologue.changed(param)
 	return s.explain("borrow", s.call.Borrow(param, l.from.call, l.result))

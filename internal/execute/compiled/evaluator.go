@@ -176,3 +176,6 @@ func (e *Evaluator) Close() error {
 	}
 	return e.session.Close()
 }
+
+// SessionBytes returns the evaluator's memory, as Func.SessionBytes does.
+func (e *Evaluator) SessionBytes() int64 { return e.session.Bytes() }

@@ -84,7 +84,7 @@ func (p *allRows) sums(order pass.Order, positions [][]float64) (inputs [][]floa
 		inputs = append(inputs, out[0].Float64s())
 	}
 	sums, err = p.rows.Sums(p.ctx, order, inputs)
-	return inputs, sums, err
+	return inputs, sums, p.rows.Blame(p.ctx, err)
 }
 
 // open compiles the programs. They are promoted after the cut, because the table has that cut's columns.

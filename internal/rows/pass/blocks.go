@@ -28,7 +28,8 @@ type deviceTable struct {
 	devices  int
 	programs *blockPrograms
 
-	turn sync.Mutex // serializes passes
+	turn     sync.Mutex // serializes passes, and guards the next field
+	inFlight int        // the blocks that each device sums at a time
 
 	mu    sync.Mutex // guards the fields below, and those of each loan
 	room  int        // the blocks that may stay on each device; at first blockLayout.resident
@@ -69,7 +70,7 @@ func newDeviceTable(eng engine.Engine, p *Program, l *loader) (*deviceTable, err
 	layout := layoutFor(rows, row, devices.Memory)
 	return &deviceTable{
 		blockLayout: layout, rows: rows, devices: max(1, devices.Count),
-		programs: newBlockPrograms(eng, p), room: layout.resident, stays: map[place]*loan{},
+		programs: newBlockPrograms(eng, p), inFlight: blocksInFlight, room: layout.resident, stays: map[place]*loan{},
 	}, nil
 }
 
@@ -145,13 +146,17 @@ func (b *blocks) keep(marked []bool) error {
 	return b.evict(func(at place) bool { return !marked[at.index<<b.level] })
 }
 
-// shrink evicts all blocks, and halves the room. It reports false if there was none.
+// shrink evicts all blocks, and halves the room, or else the blocks in flight. It reports false if both were at their least.
+// The caller holds turn.
 func (b *deviceTable) shrink() (bool, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	hadRoom := b.room > 0
+	hasShrunk := b.room > 0 || b.inFlight > 1
+	if b.room == 0 {
+		b.inFlight = 1
+	}
 	b.room /= 2
-	return hadRoom, b.evict(func(place) bool { return true })
+	return hasShrunk, b.evict(func(place) bool { return true })
 }
 
 // close ends a holder's access. b may be nil.
@@ -198,7 +203,7 @@ func (b *blocks) sum(ctx context.Context, q *Query, list []int, into collector, 
 		if !errors.Is(err, engine.ErrOutOfMemory) {
 			return err
 		}
-		if hadRoom, failure := b.shrink(); !hadRoom || failure != nil {
+		if hasShrunk, failure := b.shrink(); !hasShrunk || failure != nil {
 			return errors.Join(err, failure)
 		}
 	}
@@ -213,7 +218,7 @@ func (b *blocks) onDevices(list []int, do func(i int, at place) error) error {
 				own = append(own, i)
 			}
 		}
-		return concurrent.For(blocksInFlight, len(own), func(_, k int) error {
+		return concurrent.For(b.inFlight, len(own), func(_, k int) error {
 			return do(own[k], place{index: list[own[k]], device: device})
 		})
 	})

@@ -37,6 +37,8 @@ const (
 const (
 	// programsInUse each keep their own derived columns: those for a force, a value and a gradient, or for the chains.
 	programsInUse = 3
+	// narrowCopies is the size, in tables, of the columns in 32 bits that two programs for forces keep.
+	narrowCopies = 1
 	// sortedCopies of the columns exist for each index: one for a gradient, and two of half the size for forces.
 	sortedCopies = 2
 	// arraysInCall is the number of arrays of all rows and lanes that exist at a time.
@@ -75,7 +77,7 @@ func rowBytesOf(p *Program, derived int64) (rowBytes, error) {
 		}
 	}
 	out.data = max(1, out.data)
-	out.held = out.data + programsInUse*derived + sortedCopies*int64(len(indices))*(out.data+derived)
+	out.held = (1+narrowCopies)*out.data + programsInUse*derived + sortedCopies*int64(len(indices))*(out.data+derived)
 	out.temporary = arraysInCall * deviceLanes * widest
 	return out, nil
 }

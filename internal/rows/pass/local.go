@@ -11,6 +11,7 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
+	"github.com/drey-sampler/drey/internal/system/trouble"
 )
 
 // Holder is a Pass that divides the shards of a table among this machine's cores, and among machines if it is a Distributor.
@@ -126,6 +127,15 @@ func (l *Holder) CompileAhead(orders ...Order) {
 	for _, order := range orders {
 		l.blocks.programs.compileAhead(blockVariant{order: order, rows: l.blocks.rowsOf(0), lanes: deviceLanes})
 	}
+}
+
+// Blame marks an error of a pass as this machine's trouble if a device made the pass. A measurement that recorded it as a
+// finding about the model would give the run another plan.
+func (l *Holder) Blame(ctx context.Context, err error) error {
+	if l.blocks == nil || ctx.Err() != nil || errors.Is(err, ErrNoForce) {
+		return err
+	}
+	return trouble.Mark(trouble.Memory, "the device can't sum the rows", err)
 }
 
 // Keep evicts all shards that are not listed.

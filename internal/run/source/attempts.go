@@ -51,6 +51,9 @@ const (
 	// largeTable is the most that a planner reads at once if all workers could share the rows, or a device hold them.
 	// It plans such a table alone, and on a cluster stores copies on the coordinators.
 	largeTable = 25e6
+	// hugeTable replaces it while the engine is left to drey. A smaller table's run may stay on wasm, and a plugin should
+	// then change nothing.
+	hugeTable = 100e6
 	// clusterCache bounds the memory for streamed rows of a planner or a submitter, which only prepare the run.
 	clusterCache = 200e6
 )
@@ -167,11 +170,29 @@ func (b *binding) isLargeForWorkers() bool {
 // isLargeForDevice reports whether a GPU or TPU would wait long for the table to be planned in memory. That takes one core
 // some seconds for each million rows, whereas all cores share the passes over streamed ones.
 func (b *binding) isLargeForDevice() bool {
-	if !b.mayStream() || !engines.Named(b.Run.Engine).Device {
+	if !b.mayStream() {
+		return false
+	}
+	name, most := b.Run.Engine, int64(largeTable)
+	if isOpen := name == engines.Auto || name == engines.XLA; isOpen && b.ClusterMemory == 0 && !b.WorkersRead {
+		if name == engines.Auto {
+			most = hugeTable
+		}
+		name = bestXLA()
+	}
+	if !engines.Named(name).Device {
 		return false
 	}
 	size, err := b.size()
-	return b.succeeds(err) && size > largeTable
+	return b.succeeds(err) && size > most
+}
+
+// bestXLA returns the engine that the name xla stands for here, or "" if there is no plugin. Tests replace it.
+var bestXLA = func() string {
+	if platform, ok := engines.BestPlatform(); ok {
+		return engines.XLA + ":" + platform
+	}
+	return ""
 }
 
 // crowdsMemory reports whether the run can work with streamed rows, and would be better off with them.

@@ -59,6 +59,11 @@ func TestAttempts(t *testing.T) {
 	unshared.ShareRows = plan.No
 	onGPU := new(plan.DefaultConfig())
 	onGPU.Engine = "xla:cuda"
+	onXLA := new(plan.DefaultConfig())
+	onXLA.Engine = "xla"
+	installed := bestXLA
+	bestXLA = func() string { return onGPU.Engine }
+	t.Cleanup(func() { bestXLA = installed })
 
 	refuse := func(int64) error { return errors.New("too large for this worker") }
 
@@ -91,8 +96,10 @@ func TestAttempts(t *testing.T) {
 		"large, --memory":         {plain, Request{Path: large, Memory: 1e12, Run: run, WorkersRead: true}, "in memory"},
 		"large, a lost site":      {lossy, Request{Path: large, ClusterMemory: 1e12, Run: run, WorkersRead: true}, "in memory"},
 
-		"small, on a GPU": {plain, Request{Path: path, Memory: ample, Run: onGPU}, "in memory"},
-		"large, on a GPU": {plain, Request{Path: large, Memory: 1e12, Run: onGPU}, "streamed: the table is large, and the device"},
+		"small, on a GPU":      {plain, Request{Path: path, Memory: ample, Run: onGPU}, "in memory"},
+		"large, XLA's GPU":     {plain, Request{Path: large, Memory: 1e12, Run: onXLA}, "streamed: the table is large, and the device"},
+		"large, a GPU offered": {plain, Request{Path: large, Memory: 1e12, Run: run}, "in memory"},
+		"large, on a GPU":      {plain, Request{Path: large, Memory: 1e12, Run: onGPU}, "streamed: the table is large, and the device"},
 	} {
 		got := "in memory"
 		if m, err := Bind(c.model, c.request); err != nil {

@@ -76,12 +76,12 @@ type Inputs struct {
 // when that many Workers are spread over them. Its error matches engine.ErrOutOfMemory if none does.
 func CompileToFit(eng engine.Engine, in Inputs, cfg Config, workers int) (*Program, error) {
 	devices := engine.DevicesOf(eng)
-	budget := devices.Memory * usablePercent / 100
-	if in.Bundle.Surrogate != nil {
-		budget -= devices.Memory / pass.DeviceShare
-	}
 	for {
 		p, err := Compile(eng, in.Bundle, in.Columns, cfg, in.Starts)
+		budget := devices.Memory * usablePercent / 100
+		if err == nil && p.pass != nil && p.resident == nil { // a resident table counts among the chains' own memory
+			budget -= devices.Memory / pass.DeviceShare
+		}
 		var round int64
 		if err == nil && devices.Count > 0 && budget > 0 {
 			if round, err = p.roundBytes(); err != nil {

@@ -48,5 +48,6 @@ func (e *Explorer) forceError(m *transportmap.Map) (_ float64, err error) {
 		return 0, err
 	}
 	defer func() { err = errors.Join(err, rows.Close()) }()
-	return chain.ForceError(e.Given.Context, run, rows, starts[:min(len(starts), forcePoints)])
+	square, err := chain.ForceError(e.Given.Context, run, rows, starts[:min(len(starts), forcePoints)])
+	return square, rows.Blame(e.Given.Context, err)
 }
