@@ -58,7 +58,7 @@ func ExploresOnDevice(given Config, f Facts, gradient workload.Estimate, costs e
 
 	products := gradient.Products + gradient.Algebra
 	arithmetic := float64(boundShare*(gradient.Seconds-products)) + float64(productShare*products)
-	onHost := max(arithmetic, hostByteSeconds*(gradient.Bytes+gradient.SharedBytes)) / hostWidth
+	onHost := float64(max(arithmetic, hostByteSeconds*(gradient.Bytes+gradient.SharedBytes)) / hostWidth)
 	onDevice := batch.Seconds / float64(min(lanes, hostWidth))
 	gradients := float64(min(gradientsPerParameter*f.Dimension, hostGradients))
 	return batch, gradients*(onHost-onDevice) > densityCompileSeconds
