@@ -33,7 +33,7 @@ import (
 //go:embed internal/compiler/solver/*[^s]t.go internal/compiler/solver/*[^t].go
 //go:embed internal/compiler/subjects/*[^s]t.go internal/compiler/subjects/*[^t].go
 //go:embed internal/compiler/tile/*[^t].go
-//go:embed internal/compiler/vmap/*[^t].go
+//go:embed internal/compiler/vmap/*[^e]st.go internal/compiler/vmap/*[^t].go
 //go:embed internal/compiler/workload/*[^t].go
 //go:embed internal/execute/compiled/*[^t].go
 //go:embed internal/execute/engines/*[^s]t.go internal/execute/engines/*[^t].go

@@ -15,14 +15,7 @@ import (
 // launches returns the kernels and library calls that an instruction stands for. A loop counts for all its turns if their
 // number is known, and otherwise once. A branch counts on its cheaper side.
 func (c computations) launches(in instruction) int {
-	var sides []int
-	for _, name := range in.called {
-		side := 0
-		for _, inner := range c[name] {
-			side += c.launches(inner)
-		}
-		sides = append(sides, side)
-	}
+	sides := c.totals(in, c.launches)
 	switch in.op {
 	case "conditional":
 		return slices.Min(sides)

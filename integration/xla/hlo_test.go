@@ -89,17 +89,21 @@ func readComputations(t testing.TB, dump string) computations {
 	return parseComputations(string(text))
 }
 
+// totals returns the sum of a measure over each computation that an instruction calls.
+func (c computations) totals(in instruction, measure func(instruction) int) []int {
+	sums := make([]int, len(in.called))
+	for i, name := range in.called {
+		for _, inner := range c[name] {
+			sums[i] += measure(inner)
+		}
+	}
+	return sums
+}
+
 // moved returns the sizes of the operands and results of the kernels and copies that an instruction stands for. A loop counts
 // once, and a branch on its cheaper side. A scatter works in place, so the array that it updates does not count.
 func (c computations) moved(in instruction) (sum int) {
-	var sides []int
-	for _, name := range in.called {
-		side := 0
-		for _, inner := range c[name] {
-			side += c.moved(inner)
-		}
-		sides = append(sides, side)
-	}
+	sides := c.totals(in, c.moved)
 	switch in.op {
 	case "conditional":
 		return slices.Min(sides)

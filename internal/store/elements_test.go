@@ -92,12 +92,11 @@ func checkPart(t *testing.T, r *Reader) {
 	}
 }
 
-// TestElementsOfWideRows reads more rows than a tile has, of adjacent elements in groups of four with a remainder.
-func TestElementsOfWideRows(t *testing.T) {
-	const draws = 2 * rowsAtOnce
-	dir, run := t.TempDir(), testRun(2, 0, draws)
-	run.Schema.Sites = append(run.Schema.Sites, Site{Name: "wide", Shape: []int{11}, DType: F64, Kind: Deterministic})
-	w, err := Create(dir, run, nil, false, Options{})
+// writeAndOpen stores a run's draws without flushing them, and opens it.
+func writeAndOpen(t *testing.T, run Run, draws int64, options Options) *Reader {
+	t.Helper()
+	dir := t.TempDir()
+	w, err := Create(dir, run, nil, false, options)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -108,6 +107,15 @@ func TestElementsOfWideRows(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return r
+}
+
+// TestElementsOfWideRows reads more rows than a tile has, of adjacent elements in groups of four with a remainder.
+func TestElementsOfWideRows(t *testing.T) {
+	const draws = 2 * rowsAtOnce
+	run := testRun(2, 0, draws)
+	run.Schema.Sites = append(run.Schema.Sites, Site{Name: "wide", Shape: []int{11}, DType: F64, Kind: Deterministic})
+	r := writeAndOpen(t, run, draws, Options{})
 	defer r.Close()
 	checkElements(t, r)
 }
@@ -115,21 +123,11 @@ func TestElementsOfWideRows(t *testing.T) {
 // TestWideColumns compares the columns that are read by system calls with their mapped files.
 func TestWideColumns(t *testing.T) {
 	const draws, width = 2*stretchRows + 5, wideRow / 8
-	dir, run := t.TempDir(), testRun(2, 0, draws)
+	run := testRun(2, 0, draws)
 	run.Schema.Sites = append(run.Schema.Sites,
 		Site{Name: "wide", Shape: []int{width}, DType: F64, Kind: Deterministic},
 		Site{Name: "counts", Shape: []int{width}, DType: I32, Kind: Deterministic})
-	w, err := Create(dir, run, nil, false, Options{BufferBytes: 2 * (stretchRows + 2) * run.Schema.RowBytes()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := errors.Join(fakeSampler{draws: draws, flush: math.MaxInt}.run(w), w.Close()); err != nil {
-		t.Fatal(err)
-	}
-	r, err := Open(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
+	r := writeAndOpen(t, run, draws, Options{BufferBytes: 2 * (stretchRows + 2) * run.Schema.RowBytes()})
 	defer r.Close()
 	if !r.isWide(len(r.cols)-1) || len(r.numbers) < 2 {
 		t.Fatalf("%d segments with rows of %d bytes", len(r.numbers), run.Schema.RowBytes())

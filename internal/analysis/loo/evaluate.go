@@ -52,7 +52,7 @@ func (s *Source) evaluate(d results.Draws, places []int) (*evaluation, error) {
 
 // startPasses is start for some passes over all draws. It uses the run's device if that pays, and otherwise all cores.
 func (s *Source) startPasses(d results.Draws, f *tensor.Func, passes int) (*evaluation, error) {
-	e, err := s.start(d, f, 0)
+	e, err := s.newEvaluation(d, f)
 	if err != nil {
 		return nil, err
 	}
@@ -61,7 +61,10 @@ func (s *Source) startPasses(d results.Draws, f *tensor.Func, passes int) (*eval
 	if e.useDevice(device, threads) {
 		return e, nil
 	}
-	return s.start(d, f, runtime.GOMAXPROCS(0))
+	if err := e.useHost(runtime.GOMAXPROCS(0)); err != nil {
+		return nil, err
+	}
+	return e, nil
 }
 
 // useDevice gives the data to the threads of a device, and takes those for which it has room. It reports whether there are any.
@@ -78,6 +81,18 @@ func (e *evaluation) useDevice(device engine.Engine, threads []*perdraw.Batch) b
 
 // start starts an evaluation of f, which has the same parameters as the source's program, on at most threads threads of the host.
 func (s *Source) start(d results.Draws, f *tensor.Func, threads int) (*evaluation, error) {
+	e, err := s.newEvaluation(d, f)
+	if err != nil {
+		return nil, err
+	}
+	if err := e.useHost(threads); err != nil {
+		return nil, err
+	}
+	return e, nil
+}
+
+// newEvaluation returns an evaluation that has no threads yet.
+func (s *Source) newEvaluation(d results.Draws, f *tensor.Func) (*evaluation, error) {
 	e := &evaluation{source: s, engine: engines.Host(), chains: d.Run().Settings.Chains, draws: d.Len(store.Sampling), density: f}
 	if e.draws == 0 {
 		return nil, errNoDraws
@@ -86,17 +101,22 @@ func (s *Source) start(d results.Draws, f *tensor.Func, threads int) (*evaluatio
 	if e.latent, err = s.latent(d); err != nil {
 		return nil, err
 	}
+	return e, nil
+}
+
+// useHost compiles at most threads threads on the host. After an error none is left open.
+func (e *evaluation) useHost(threads int) error {
 	n := min(threads, (e.chains*e.draws+drawsPerTask-1)/drawsPerTask)
 	for len(e.threads) < n {
 		t, err := e.newThread()
 		if err != nil {
-			return nil, errors.Join(err, e.close())
+			return errors.Join(err, e.close())
 		}
 		if e.threads = append(e.threads, t); len(e.threads) == 1 && n > 1 {
 			n = min(n, t.Threads())
 		}
 	}
-	return e, nil
+	return nil
 }
 
 // newThread returns a compiled copy of the program on the host.

@@ -173,7 +173,7 @@ func (w Work) pays(width int) bool {
 
 // compile returns a Batch of the given width.
 func (w Work) compile(eng engine.Engine, width int) (*Batch, error) {
-	f, err := vectorise(w.Program, w.Varying, width)
+	f, err := vmap.LanesFirst(w.Program, width, w.Varying)
 	if err != nil {
 		return nil, err
 	}
@@ -182,41 +182,4 @@ func (w Work) compile(eng engine.Engine, width int) (*Batch, error) {
 		return nil, err
 	}
 	return newBatch(e, w.Program.In[:w.Varying], width), nil
-}
-
-// vectorise returns f for several draws. Its first varying parameters and all its results gain a first axis, so that the
-// host finds each draw in one piece.
-func vectorise(f *tensor.Func, varying, width int) (*tensor.Func, error) {
-	in, batched := slices.Clone(f.In), make([]bool, len(f.In))
-	for i := range varying {
-		in[i].Shape = append([]int{width}, in[i].Shape...)
-		batched[i] = true
-	}
-	lanes, err := vmap.Predicated(f, width, batched)
-	if err != nil {
-		return nil, err
-	}
-	return tensor.Trace(f.Name, f.Float, in, func(args []tensor.Value) []tensor.Value {
-		args = slices.Clone(args)
-		for i := range varying {
-			args[i] = rotateAxes(args[i], 1)
-		}
-		results := lanes.ApplyWith(nil, args...)
-		for i, x := range results {
-			results[i] = rotateAxes(x, x.Rank()-1)
-		}
-		return results
-	})
-}
-
-// rotateAxes returns x with its axes in cyclic order from the given one on.
-func rotateAxes(x tensor.Value, first int) tensor.Value {
-	if x.Rank() == 1 {
-		return x
-	}
-	axes := make([]int, x.Rank())
-	for i := range axes {
-		axes[i] = (first + i) % len(axes)
-	}
-	return x.Transpose(axes...)
 }

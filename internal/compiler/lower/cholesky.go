@@ -103,7 +103,7 @@ func rowByRow(base tensor.Value, next func(j, rows, row tensor.Value) tensor.Val
 // at returns x at index i of an axis, which has length 1 then.
 func at(x tensor.Value, axis int, i tensor.Value) tensor.Value { return span(x, axis, i, 1) }
 
-// span returns so many indices of an axis, from first on.
+// span returns the slice of x that starts at first on an axis and has the given length.
 func span(x tensor.Value, axis int, first tensor.Value, length int) tensor.Value {
 	sizes := slices.Clone(x.Shape())
 	sizes[x.Rank()+axis] = length

@@ -97,7 +97,7 @@ func count(v tensor.Value, n int) tensor.Value { return tensor.In(v, tensor.Iota
 // log2 is the logarithm of a power of two.
 func log2(n int) int { return bits.TrailingZeros(uint(n)) }
 
-// radixOrder returns the stable order of keys that have so many bits. It partitions by one bit at a time, since XLA's own
+// radixOrder returns the stable order of keys of width bits. It partitions by one bit at a time, since XLA's own
 // sort takes tens of seconds to compile.
 func radixOrder(key tensor.Value, width int) tensor.Value {
 	type carry struct{ Bit, Order tensor.Value }

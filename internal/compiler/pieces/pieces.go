@@ -40,7 +40,7 @@ func Rewrite(f *tensor.Func, fixed []int) (*tensor.Func, bool, error) {
 	return rewrite(f, fixed, prologue.LeastElements)
 }
 
-// rewrite is Rewrite for scatter-adds of at least so many rows.
+// rewrite is Rewrite for scatter-adds of at least leastRows rows.
 func rewrite(f *tensor.Func, fixed []int, leastRows int) (*tensor.Func, bool, error) {
 	r := &rewriter{leastRows: leastRows, fixed: prologue.Find(f, fixed), env: tensor.Env{}, sums: map[*tensor.Node]*sum{}}
 	if len(fixed) == 0 || !r.hasScatters(f.Body) {

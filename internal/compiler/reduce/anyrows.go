@@ -37,7 +37,7 @@ func dividesLength(divisor int, r *tensor.Region) bool {
 	return slices.ContainsFunc(r.Params, inValue) || slices.ContainsFunc(r.Nodes, inNode)
 }
 
-// AtHeight returns a result of Cut.Pattern, whose last parameters are so many columns, for a number of rows.
+// AtHeight returns a result of Cut.Pattern for height rows. columns is the number of its last parameters that are columns.
 func AtHeight(pattern *tensor.Func, columns, height int) (*tensor.Func, error) {
 	in := slices.Clone(pattern.In)
 	was := in[len(in)-1].Shape[0]

@@ -116,27 +116,16 @@ type batchProgram struct {
 }
 
 func (d *Device) open() (laneProgram, error) {
-	f := d.form.LogDensity
-	batched := make([]bool, len(f.In))
-	batched[0] = true
-	inLanes, err := vmap.Predicated(f, d.Lanes, batched)
+	f, err := vmap.LanesFirst(d.form.LogDensity, d.Lanes, 1)
 	if err != nil {
 		return nil, err
 	}
-	// With the lanes first, the host copies each position in one piece.
-	in := append([]tensor.Param{{Name: "positions", DType: tensor.F64, Shape: []int{d.Lanes, f.In[0].Shape[0]}}}, f.In[1:]...)
-	f, err = tensor.Trace("log densities", tensor.F64, in, func(args []tensor.Value) []tensor.Value {
-		out := inLanes.ApplyWith(nil, append([]tensor.Value{args[0].Transpose(1, 0)}, args[1:]...)...)
-		return []tensor.Value{out[0], out[1].Transpose(1, 0)}
-	})
-	if err != nil {
-		return nil, err
-	}
+	f.Name = "log densities"
 	session, err := compiled.Open(d.engine, simplify.Exact(f), d.form.Columns)
 	if err != nil {
 		return nil, err
 	}
-	size := engine.SizeOf(in[0])
+	size := engine.SizeOf(f.In[0])
 	return &batchProgram{Session: session, positions: make([]byte, size), values: make([]byte, 8*d.Lanes), gradients: make([]byte, size)}, nil
 }
 

@@ -3,8 +3,9 @@ package density
 // This file merges the requests of several goroutines into the calls of a program with lanes.
 
 import (
-	"fmt"
 	"time"
+
+	"github.com/drey-sampler/drey/internal/system/concurrent"
 )
 
 const (
@@ -67,7 +68,11 @@ func (q *laneQueue) close() error {
 }
 
 func (q *laneQueue) serve(open func() (laneProgram, error)) error {
-	program, failure := recovering(open)
+	var program laneProgram
+	failure := concurrent.Guard(func() (err error) {
+		program, err = open()
+		return err
+	})
 	expected, wait := 0, time.Duration(0)
 	for q.gather(expected, wait) {
 		batch := q.takeOldest()
@@ -86,16 +91,6 @@ func (q *laneQueue) serve(open func() (laneProgram, error)) error {
 		return nil
 	}
 	return program.Close()
-}
-
-// recovering turns a panic of the compiler into an error, since no caller could recover it from this goroutine.
-func recovering(open func() (laneProgram, error)) (_ laneProgram, err error) {
-	defer func() {
-		if r := recover(); r != nil {
-			err = fmt.Errorf("internal error: %v; please report it", r)
-		}
-	}()
-	return open()
 }
 
 // gather takes the requests that have arrived, and waits a while if fewer than expected are queued. It waits for the first as long

@@ -163,13 +163,10 @@ func (x *block) sum(f *blockExecutable, group, sums []byte, float tensor.DType) 
 	return err
 }
 
-// closeSessions frees what passes have derived from the block.
-func (x *block) closeSessions() (err error) {
+// close frees the block, and what passes have derived from it.
+func (x *block) close() (err error) {
 	for _, s := range x.sessions {
 		err = errors.Join(err, s.Close())
 	}
-	clear(x.sessions)
-	return err
+	return errors.Join(err, x.owner.Close())
 }
-
-func (x *block) close() error { return errors.Join(x.closeSessions(), x.owner.Close()) }

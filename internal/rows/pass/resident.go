@@ -5,7 +5,6 @@ package pass
 import (
 	"context"
 	"errors"
-	"io"
 
 	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -31,22 +30,12 @@ func (r *Resident) Program(order Order) (*tensor.Func, error) {
 }
 
 // Lend makes the table's arrays the parameters of a session on a device, from first on. They are uploaded unless that device
-// has them. The caller closes the result after the session, and before the holder.
-func (r *Resident) Lend(ctx context.Context, s engine.Session, device, first int) (io.Closer, error) {
+// has them. The session holds them until it is closed, also if the holder lets them go first.
+func (r *Resident) Lend(ctx context.Context, s engine.Session, device, first int) error {
 	b := r.blocks
 	x, err := b.borrow(ctx, place{device: device % b.devices})
 	if err != nil {
-		return nil, err
+		return err
 	}
-	if err := x.block.lend(s, first); err != nil {
-		return nil, errors.Join(err, b.giveBack(x))
-	}
-	return lent{b, x}, nil
+	return errors.Join(x.block.lend(s, first), b.giveBack(x))
 }
-
-type lent struct {
-	blocks *blocks
-	loan   *loan
-}
-
-func (l lent) Close() error { return l.blocks.giveBack(l.loan) }

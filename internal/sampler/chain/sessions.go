@@ -3,7 +3,6 @@ package chain
 import (
 	"context"
 	"errors"
-	"io"
 
 	"github.com/drey-sampler/drey/internal/engine"
 )
@@ -11,7 +10,6 @@ import (
 // sessions are one thread's engine sessions, loaded with the data.
 type sessions struct {
 	run, transform engine.Session
-	table          io.Closer // the rows that run has borrowed; nil without Program.resident
 }
 
 // open creates the sessions. After an error none is left open.
@@ -29,18 +27,11 @@ func (s *sessions) open(p *Program, device int) error {
 	if p.resident == nil {
 		return nil
 	}
-	if s.table, err = p.resident.Lend(context.Background(), s.run, device, p.tableParams()[0]); err != nil {
+	if err := p.resident.Lend(context.Background(), s.run, device, p.tableParams()[0]); err != nil {
 		return errors.Join(err, s.Close())
 	}
 	return nil
 }
 
 // Close frees the sessions.
-func (s *sessions) Close() error {
-	err := errors.Join(s.run.Close(), s.transform.Close())
-	if s.table != nil {
-		err = errors.Join(err, s.table.Close())
-		s.table = nil
-	}
-	return err
-}
+func (s *sessions) Close() error { return errors.Join(s.run.Close(), s.transform.Close()) }

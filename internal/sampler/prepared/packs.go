@@ -21,7 +21,7 @@ const (
 // longest trajectory.
 const maxChainsPerPass = 8
 
-// maxChainsPerDevicePass is the same for shared rows on a device, which so many chains fill. It doesn't depend on the number
+// maxChainsPerDevicePass is the same for shared rows on a device, and is enough to fill one. It doesn't depend on the number
 // of devices, since the width of a pack changes the last bits.
 const maxChainsPerDevicePass = 32
 

@@ -132,8 +132,9 @@ func (b *builder) streamedPosterior() (*density.Density, error) {
 
 func (p *Sampler) posteriorOptions() density.Options {
 	c := &p.given
+	forMap := c.Kernel == plan.KernelAuto || c.Traits().FitsMap
 	var later []pass.Order
-	if p.MayStepInF32() && (c.Kernel == plan.KernelAuto || c.Traits().FitsMap) {
+	if p.MayStepInF32() && forMap {
 		later = []pass.Order{pass.Force, pass.Value}
 	}
 	return density.Options{
@@ -141,7 +142,7 @@ func (p *Sampler) posteriorOptions() density.Options {
 		Context:      c.Context,
 		Engine:       p.Engines.Main,
 		Threads:      cmp.Or(p.threads, c.Threads()),
-		ForMap:       c.Kernel == plan.KernelAuto || c.Traits().FitsMap,
+		ForMap:       forMap,
 		ForExpansion: c.Traits().Likelihood != settings.FullLikelihood,
 	}
 }
