@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/drey-sampler/drey/internal/compiler/reduce"
 	"github.com/drey-sampler/drey/internal/compiler/simplify"
@@ -21,6 +22,7 @@ type Reduced struct {
 	Columns []dataset.Column
 	Read    []dataset.Column // the columns that the log density reads
 	Sums    []reduce.Sum     // how the rows were reduced
+	Lookups int              // the products with sparse matrices that the log density looks up instead
 	Parts   int              // of the rows or subjects, which several cores can compute at once; 0 unless they are divided
 	added   []tensor.Param   // of the columns after the model's
 
@@ -41,11 +43,20 @@ func (b *Bundle) Whole(columns []dataset.Column) *Reduced {
 // Reduce specialises a bundle to its model's columns. It returns Whole if the log density must read all rows, or if
 // sufficient statistics would be no smaller. The log density and its gradient are unchanged up to rounding.
 func (b *Bundle) Reduce(columns []dataset.Column, mixed bool) (*Reduced, error) {
+	return b.reduce(columns, mixed, reduce.Run)
+}
+
+// ReduceRows is Reduce without the lookups that replace products with sparse matrices.
+func (b *Bundle) ReduceRows(columns []dataset.Column, mixed bool) (*Reduced, error) {
+	return b.reduce(columns, mixed, reduce.Rows)
+}
+
+func (b *Bundle) reduce(columns []dataset.Column, mixed bool, rewrite reduce.Rewrite) (*Reduced, error) {
 	if len(b.LogDensity.In) != 1+len(columns) { // it takes indices of subsamples
 		return b.Whole(columns), nil
 	}
 	r := b.Whole(columns)
-	density, err := r.sums(mixed)
+	density, err := r.sums(mixed, rewrite)
 	if err != nil {
 		return nil, err
 	}
@@ -138,8 +149,14 @@ func (r *Reduced) array(param int) *tensor.Array { return r.Columns[param-1].Sha
 
 // add adds columns, which the last parameters of f take.
 func (r *Reduced) add(f *tensor.Func, data []*tensor.Array) {
+	first := 0 // more than len(r.added) if the model is a subsample of a reduced one
+	for _, c := range r.Columns {
+		if strings.HasPrefix(c.Name, reducedPrefix) {
+			first++
+		}
+	}
 	for i, a := range data {
-		c := dataset.ColumnOf(fmt.Sprint(reducedPrefix, len(r.added)), a)
+		c := dataset.ColumnOf(fmt.Sprint(reducedPrefix, first+i), a)
 		f.In[len(f.In)-len(data)+i].Name = DataPrefix + c.Name
 		r.added = append(r.added, c.Param())
 		r.Columns = append(r.Columns[:len(r.Columns):len(r.Columns)], c)
@@ -147,7 +164,7 @@ func (r *Reduced) add(f *tensor.Func, data []*tensor.Array) {
 }
 
 // sums returns LogDensity rewritten to use sufficient statistics, if that pays off, and adds their columns.
-func (r *Reduced) sums(mixed bool) (*tensor.Func, error) {
+func (r *Reduced) sums(mixed bool, rewrite reduce.Rewrite) (*tensor.Func, error) {
 	if r.Density == nil && hasCall(r.LogDensity.Body) {
 		return r.LogDensity, nil // keep custom derivatives, which exist because they are faster
 	}
@@ -155,7 +172,7 @@ func (r *Reduced) sums(mixed bool) (*tensor.Func, error) {
 	if err != nil {
 		return nil, err
 	}
-	s, err := reduce.Run(f, r.array)
+	s, err := rewrite(f, r.array)
 	if s == nil || err != nil {
 		return r.LogDensity, err
 	}
@@ -174,7 +191,7 @@ func (r *Reduced) sums(mixed bool) (*tensor.Func, error) {
 			return r.LogDensity, err
 		}
 	}
-	r.Sums = s.Sums
+	r.Sums, r.Lookups = s.Sums, s.Lookups
 	r.add(g, s.Data)
 	return g, nil
 }

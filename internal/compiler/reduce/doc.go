@@ -23,6 +23,10 @@
 // A sum is rewritten as a whole, and only if that is clearly cheaper; otherwise its bits do not change. Precomputation
 // uses only + - × ÷ √ in a fixed order and the operations of package eval, so it gives the same bits on every machine.
 //
+// # Sparse matrices
+//
+// Run also replaces the product of a stored matrix by a lookup for each of a row's few unusual elements.
+//
 // # Hoisting
 //
 // The Hoist functions are forms of loop-invariant code motion. They differ in what is invariant:

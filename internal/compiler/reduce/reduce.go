@@ -12,6 +12,8 @@ type Result struct {
 	Func *tensor.Func
 	Data []*tensor.Array
 	Sums []Sum
+	// Lookups is the number of products with sparse matrices that Run has rewritten.
+	Lookups int
 	// Parts is the most parts into which Arrange has split a sum; 0 after other rewrites.
 	Parts int
 }
@@ -42,39 +44,76 @@ func (s *Sum) addGroups(g *groups, f *source, by []tensor.Value) {
 	}
 }
 
-// Run replaces the sums over rows in f by sufficient statistics. The new program has the same results as f, up to
-// rounding. data returns the elements of each parameter after the first, which is the position. Run returns nil if no
-// sum is worth rewriting.
+// Run replaces the sums over rows in f by sufficient statistics, and products with sparse data matrices by lookups. The new
+// program has the same results as f, up to rounding. data returns the elements of each parameter after the first, which is
+// the position. Run returns nil if nothing is worth rewriting.
 func Run(f *tensor.Func, data func(param int) *tensor.Array) (*Result, error) {
-	known := len(f.In)
-	f, once, sums, err := deduplicateScatters(f, data)
-	if err != nil {
-		return nil, err
-	}
+	return inTurn(f, data, lookups(asStatistics), deduplicateScatters, withStatistics, lookups(asProduct))
+}
+
+// Rows is Run without the lookups.
+func Rows(f *tensor.Func, data func(param int) *tensor.Array) (*Result, error) {
+	return inTurn(f, data, deduplicateScatters, withStatistics)
+}
+
+// A Rewrite has the arguments and results of Run.
+type Rewrite func(f *tensor.Func, data func(param int) *tensor.Array) (*Result, error)
+
+// inTurn applies each rewrite to the result of the last.
+func inTurn(f *tensor.Func, data func(param int) *tensor.Array, steps ...Rewrite) (*Result, error) {
+	out := &Result{Func: f}
 	all := func(param int) *tensor.Array {
-		if param >= known {
-			return once[param-known]
+		if param >= len(f.In) {
+			return out.Data[param-len(f.In)]
 		}
 		return data(param)
 	}
-	if f, err = withFlatSums(f, all); err != nil {
+	for _, step := range steps {
+		r, err := step(out.Func, all)
+		if err != nil {
+			return nil, err
+		}
+		if r != nil {
+			out.Func, out.Data, out.Sums = r.Func, append(out.Data, r.Data...), append(out.Sums, r.Sums...)
+			out.Lookups += r.Lookups
+		}
+	}
+	if len(out.Sums)+out.Lookups == 0 {
+		return nil, nil
+	}
+	for i, s := range out.Sums { // the index of a lookup is none of the model's parameters
+		out.Sums[i].By = slices.DeleteFunc(s.By, func(param int) bool { return param >= len(f.In) })
+	}
+	return out, nil
+}
+
+// withStatistics is the rewrite that replaces sums over rows.
+func withStatistics(f *tensor.Func, data func(param int) *tensor.Array) (*Result, error) {
+	f, err := withFlatSums(f, data)
+	if err != nil {
 		return nil, err
 	}
-	s, w := newSource(f, all), &rewriter{float: f.Float}
-	out, made := &Result{Sums: sums}, map[*tensor.Node]func(*emission) tensor.Value{}
+	s, w := newSource(f, data), &rewriter{float: f.Float}
+	var sums []Sum
+	made := map[*tensor.Node]func(*emission) tensor.Value{}
 	for _, n := range f.Body.Nodes {
 		if s.isSum(n) {
 			if emit, about := w.sum(s, n); emit != nil {
-				made[n], out.Sums = emit, append(out.Sums, about)
+				made[n], sums = emit, append(sums, about)
 			}
 		}
 	}
-	if len(out.Sums) == 0 {
+	return w.result(f, made, Result{Sums: sums})
+}
+
+// result completes r by f with the nodes in made replaced. It returns nil if there are none.
+func (w *rewriter) result(f *tensor.Func, made map[*tensor.Node]func(*emission) tensor.Value, r Result) (_ *Result, err error) {
+	if len(made) == 0 {
 		return nil, nil
 	}
-	out.Data = append(once, w.data...)
-	out.Func, err = rewritten(f, w.data, made)
-	return out, err
+	r.Data = w.data
+	r.Func, err = rewritten(f, w.data, made)
+	return &r, err
 }
 
 // rewritten returns f with the nodes in made replaced. The replacements read data, which become additional parameters

@@ -6,12 +6,11 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// deduplicateScatters rewrites the scatter-adds of f to evaluate identical rows once. It returns the new program, its
-// additional data and a description of the rewritten sums, or f itself if there is nothing to rewrite.
-func deduplicateScatters(f *tensor.Func, data func(param int) *tensor.Array) (*tensor.Func, []*tensor.Array, []Sum, error) {
+// deduplicateScatters is the rewrite of scatter-adds that evaluates identical rows once.
+func deduplicateScatters(f *tensor.Func, data func(param int) *tensor.Array) (*Result, error) {
 	s := newSource(f, data)
 	if !slices.ContainsFunc(f.Body.Nodes, s.isScatter) {
-		return f, nil, nil, nil
+		return nil, nil
 	}
 	p := &subsetter{equivalence: &equivalence{source: s, known: map[axisOf]*groups{}}, w: &rewriter{float: f.Float}, made: map[axisOf][]subset{}}
 	p.used = slices.Clone(f.Body.Results)
@@ -32,11 +31,7 @@ func deduplicateScatters(f *tensor.Func, data func(param int) *tensor.Array) (*t
 			p.used = append(p.used, operandsOf(r)...)
 		}
 	}
-	if len(made) == 0 {
-		return f, nil, nil, nil
-	}
-	g, err := rewritten(f, p.w.data, made)
-	return g, p.w.data, p.sums, err
+	return p.w.result(f, made, Result{Sums: p.sums})
 }
 
 // operandsOf returns the results of a region and the operands of all its nodes.

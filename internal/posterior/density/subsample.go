@@ -18,6 +18,10 @@ import (
 // InMemory returns the density of an unreduced f64 model m. reduced is m with its sufficient statistics, and run returns
 // reduced, arranged or not.
 func InMemory(m, reduced *bundle.Reduced, run func() (*bundle.Reduced, error), o Options) (*Density, error) {
+	d := &Density{Model: m}
+	if reduced.Lookups > 0 && len(reduced.Sums) == 0 { // it has all rows, and they are cheaper
+		m = reduced
+	}
 	c, read, err := cutManyRows(m, reduced)
 	inseparable := errors.Is(err, bundle.ErrSummed) || errors.As(err, new(*reduce.Obstacle))
 	if err != nil && !inseparable {
@@ -28,7 +32,6 @@ func InMemory(m, reduced *bundle.Reduced, run func() (*bundle.Reduced, error), o
 			return d, err
 		}
 	}
-	d := &Density{Model: m}
 	if c != nil {
 		d.TableRows = c.Rows
 	}

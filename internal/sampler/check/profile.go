@@ -105,7 +105,7 @@ func (k *checker) timeParts(c *partition, forwardOnly bool) ([]float64, error) {
 		if err != nil {
 			return nil, err
 		}
-		if len(k.plan.Run.Sums) > 0 {
+		if len(k.plan.Run.Sums)+k.plan.Run.Lookups > 0 {
 			f, wrt, in = withStatistics(f, wrt, in)
 		}
 		g := boundFunc{f: f}

@@ -101,12 +101,20 @@ func (b *builder) withSufficientStatistics(bundle *model.Bundle) (run *model.Red
 		return b.Model.Whole(bundle), nil
 	}
 	if err := chain.Guard(func() (err error) {
-		run, err = b.Model.Reduce(bundle)
+		if b.UsesGibbs() { // its checkpoints have statistics of the model's own columns
+			run, err = b.reduceRows(bundle)
+		} else {
+			run, err = b.Model.Reduce(bundle)
+		}
 		return err
 	}); err != nil {
 		return nil, message.Errorf("%w; --no-reduce disables sufficient statistics", err)
 	}
 	return run, nil
+}
+
+func (b *builder) reduceRows(bundle *model.Bundle) (*model.Reduced, error) {
+	return bundle.ReduceRows(b.Model.Columns, b.Model.Precision() == model.Mixed)
 }
 
 // hasBlockSums reports whether Gibbs blocks have sufficient statistics, if that is left to drey. They are accumulated in

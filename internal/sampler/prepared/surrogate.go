@@ -66,7 +66,11 @@ func (b *builder) expandRows() error {
 	} else if rows != nil {
 		b.expanded, x.Failure = surrogate.Of(c.Context, b.Engines.Main, b.base, rows, c.Threads(), known, b.explorer.Dominant, warn)
 	} else {
-		b.expanded, x.Failure = surrogate.Of(c.Context, b.Engines.Main, b.forShards(), nil, c.Threads(), known, b.explorer.Dominant, warn)
+		base, err := b.forShards()
+		if err != nil {
+			return err
+		}
+		b.expanded, x.Failure = surrogate.Of(c.Context, b.Engines.Main, base, nil, c.Threads(), known, b.explorer.Dominant, warn)
 	}
 	switch {
 	case x.Failure == nil:
@@ -85,12 +89,17 @@ func (b *builder) expandRows() error {
 }
 
 // forShards returns base, unless none of its reductions pays when rows are summed in shards, each of which recomputes the
-// lookup table of distinct rows.
-func (b *builder) forShards() *model.Reduced {
-	if slices.ContainsFunc(b.base.Sums, func(s reduce.Sum) bool { return !s.Left || s.Kinds <= pass.ShardRows/16 }) {
-		return b.base
+// lookup table of distinct rows. Its matrices are dense, as the rows in a stored expansion are.
+func (b *builder) forShards() (base *model.Reduced, err error) {
+	if base = b.base; base.Lookups > 0 {
+		if base, err = b.reduceRows(b.Bundle); err != nil {
+			return nil, err
+		}
 	}
-	return b.Model.Whole(b.Bundle)
+	if slices.ContainsFunc(base.Sums, func(s reduce.Sum) bool { return !s.Left || s.Kinds <= pass.ShardRows/16 }) {
+		return base, nil
+	}
+	return b.Model.Whole(b.Bundle), nil
 }
 
 // subsampleOf returns the size of the plate whose likelihood is estimated from a subsample, or 0 if there is none.
