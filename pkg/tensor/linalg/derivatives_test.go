@@ -37,6 +37,10 @@ var scalars = map[string]func(a tensor.Value) tensor.Value{
 		lambda, v := linalg.SymmetricEigen(a)
 		return weighted(v.Mul(lambda.Sin().ExpandDims(-2)).MatMul(v.SwapAxes(-1, -2)))
 	},
+	"svd": func(a tensor.Value) tensor.Value {
+		u, sigma, v := linalg.SVD(a)
+		return weighted(u.Mul(sigma.Sin().ExpandDims(-2)).MatMul(v.SwapAxes(-1, -2)))
+	},
 }
 
 func total(d tensor.DType, name string, shape ...int) *tensor.Func {
@@ -88,7 +92,7 @@ func TestModesOfDifferentiation(t *testing.T) {
 				twice := compile(t, e, must(grad.VJP(g, 0)))(a, []float64{0}, direction)
 				nearRelative(t, "reverse over reverse", twice[len(twice)-1], want[1], 1e-5)
 				nearRelative(t, "f32", compile(t, e, gradientOf(total(tensor.F32, name, n, n)))(a)[1], gradient, 1e-3)
-				if name != "eigen" {
+				if name != "eigen" && name != "svd" {
 					nearRelative(t, "inlined", compile(t, e, gradientOf(simplify.Run(f)))(a)[1], gradient, 1e-11)
 				}
 			})
