@@ -32,7 +32,7 @@ func measured(t *testing.T, x target, r route, first, count int) *cell {
 	c := &cell{target: x, route: r}
 	e := experiment{first: first, count: count, workers: 1, log: t.Output()}
 	_, err := e.measure(t.Context(), []*cell{c})
-	if r.name == "xla" && errors.Is(c.err, errCannotRun) {
+	if strings.HasPrefix(r.name, "xla") && errors.Is(c.err, errCannotRun) {
 		require.Skip(t, "xla", c.err.Error())
 	}
 	if err := errors.Join(err, c.err); err != nil {
