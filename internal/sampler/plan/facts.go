@@ -20,7 +20,7 @@ type Facts struct {
 	Rows                 int   // length of the longest array that a gradient reads
 	DataBytes            int64 // that it reads from memory
 	OutOfCore            bool  // the rows do not fit in memory
-	SufficientStatistics bool  // they have replaced some rows
+	SufficientStatistics bool  // they have replaced the longest rows
 	Parts                int   // as in store.PlanFacts. No choice depends on it, and it is set once the programs are built
 
 	F64, Mixed     bool  // the precision; neither for f32

@@ -5,12 +5,20 @@ package plan
 import (
 	"errors"
 	"fmt"
+
+	"github.com/drey-sampler/drey/internal/rows/pass"
 )
 
 const (
 	// From manyRows on, chains under a map are not thinned, and may share rows that are in memory. A resource bound:
 	// fewer make under seven shards for the cores to divide.
 	manyRows = 100_000
+
+	// A row counts as one for each plainRowBytes that a chain reads of it, since lanes share those reads, and look a spline up
+	// instead of reading its basis. Such wide rows must still fill four shards. Tuned on a smooth beside two factors.
+	// Lower: with a slope and two factors, a row has 24 bytes, and 28 of them for each parameter are slower in lanes.
+	// Higher: with the smooth it has 112, and 7 for each parameter take two thirds of the time in lanes.
+	plainRowBytes, leastWideRows = 24, 4 * pass.ShardRows
 
 	// They must be minRowsPerParameter times as many as the parameters, on each of which a step spends as long as on some
 	// twenty rows. Tuned.
@@ -41,7 +49,8 @@ func (p *Plan) deviceHoldsRows() bool { return p.Facts.HoldsRows || p.onDevice()
 // suitsLanes reports whether rows in memory would be summed sooner by passes whose lanes are chains in step.
 func (p *Plan) suitsLanes() bool {
 	f := &p.Facts
-	isTall := f.Rows >= max(manyRows, minRowsPerParameter*f.Dimension)
+	plainRows := max(f.Rows, int(f.DataBytes/plainRowBytes))
+	isTall := f.Rows >= leastWideRows && plainRows >= max(manyRows, minRowsPerParameter*f.Dimension)
 	hasLanes := p.deviceHoldsRows() || (!f.forXLA() && !f.CustomGradient)
 	return isTall && hasLanes && !f.Loops.Adaptive
 }

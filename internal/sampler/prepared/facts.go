@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/drey-sampler/drey/internal/compiler/reduce"
 	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/format/shards"
@@ -79,7 +80,8 @@ func (b *builder) describeBase() {
 	if f.OutOfCore = b.Model.Rows != nil; f.OutOfCore {
 		f.Rows = b.Model.Rows.Len()
 	}
-	f.DataBytes, f.SufficientStatistics = int64(modeldata.BytesOf(b.base.Read)), len(b.base.Sums) > 0
+	f.DataBytes = int64(modeldata.BytesOf(b.base.Read))
+	f.SufficientStatistics = slices.ContainsFunc(b.base.Sums, func(s reduce.Sum) bool { return !s.Left && s.Rows >= f.Rows })
 }
 
 // target returns the density that the chains evaluate, with sufficient statistics if it has any.
