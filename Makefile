@@ -72,7 +72,7 @@ bin/test/$(DREY): build
 test: ## the tests that every change must pass
 	DREY_SUITE=quick go run ./internal/dev/gotest $(TIMEOUT) ./integration/cluster ./pkg/dist ./pkg/transport/nats ./...
 
-.PHONY: ci bin/ci test-release test-stablehlo test-cgo test-kubernetes-quick race-quick
+.PHONY: ci bin/ci test-release test-stablehlo test-cgo test-kubernetes-quick test-python-quick race-quick
 ci test-release: export GOFLAGS := $(USER_GOFLAGS)
 
 ci: ## what CI runs, after installing what its tests use: at most an hour
@@ -124,10 +124,15 @@ test-arm64: ## the short tests of the sampler and the front ends on arm64; needs
 test-windows: ## formulas, Stan, resuming, Ctrl-C, the CmdStan directory and a cluster on Windows, or under Wine 9 or later
 	go run ./internal/dev/gotest $(TIMEOUT) ./integration/windows -windows
 
+# Linking takes longer than most packages' tests, so a target that selects tests by name builds only the packages that have one.
+packages_with = $(sort $(dir $(shell grep -rlE --include='*_test.go' '^func $(1)\b' $(2))))
+XLA_FOLDERS   = ./pkg/ode ./internal/analysis/perdraw ./internal/run/local $(SAMPLER) ./internal/view/devicebench
+XLA_FOLDERS  += ./integration/cluster ./integration/kubernetes
+
 test-xla: ## install XLA's CPU plugin and run the XLA tests
 	bin/$(DREY) xla install cpu --yes
 	DREY_REQUIRE=xla go run ./internal/dev/gotest $(TIMEOUT) ./internal/engine/xla/... ./pkg/tensor/linalg ./integration/xla
-	DREY_REQUIRE=xla go run ./internal/dev/gotest $(TIMEOUT) -run XLA ./pkg/ode ./internal/analysis/perdraw ./internal/run/local $(SAMPLER:%=%/...) ./internal/view/devicebench ./integration/cluster ./integration/kubernetes
+	DREY_REQUIRE=xla go run ./internal/dev/gotest $(TIMEOUT) -run XLA $(call packages_with,Test\w*XLA\w*,$(XLA_FOLDERS))
 
 # One case of each kind that is quick to compile. CASES=. runs them all.
 GPU_BENCH = DREY_XLA_VIRTUAL_DEVICES=1 $(or $(PYTHON),python3) -B -m bench.gpu --engine xla:cpu --tiny --out bin/gpu-bench
@@ -150,10 +155,14 @@ test-devices: ## install XLA's CUDA plugin (4 GB), compile for GPUs without one,
 	go run ./cmd/drey xla install cuda --yes
 	DREY_REQUIRE=devices go run ./internal/dev/gotest -timeout 2h -v -run TestGPU ./integration/xla
 	DREY_REQUIRE=devices go run ./internal/dev/gotest -timeout 2h -v -run TestDevice ./integration/xla
+	DREY_REQUIRE=xla,devices go run ./internal/dev/gotest -timeout 2h -v -run 'TestTick|TestGoXLA' ./integration/xla
 	DREY_XLA_VIRTUAL_DEVICES=1 go run ./internal/dev/gotest -timeout 2h -v -run TestEngine ./integration/kernels -engine xla:cpu
 
 test-python: ## the Python package's tests; needs JAX, NumPyro and pytest
 	sh python/test.sh
+
+test-python-quick: ## those of them that are not marked as long
+	sh python/test.sh -m 'not long'
 
 test-libraries: build ## pymc-marketing, CausalPy, HSSM, Bambi, pymc-extras, Meridian and Jupyter; CASES=hssm selects some
 	DREY_BINARY=$(CURDIR)/bin/drey sh python/tests/libraries/run.sh $(CASES)
@@ -233,12 +242,11 @@ check-page: ## lint and type-check the dashboard's JavaScript, and verify its co
 race: ## the short tests under the race detector: 45 minutes to two hours
 	CGO_ENABLED=1 go run ./internal/dev/gotest -timeout 2h -short -race ./...
 
-# Most of the time goes to compiling with instrumentation, so only the packages that have one of these tests are built.
 RACE_FITS     = Threads.*|Parallel.*|Fitter|LockstepResumed|Distributed.*|Pool
 RACE_CLUSTER  = Cluster|Drain|WorkerDies|Zombie|Partition|StopsByRule|UsersVerbs|Figures
 RACE_TESTS    = Test($(RACE_FITS)|$(RACE_CLUSTER))
 RACE_FOLDERS  = $(SAMPLER) ./internal/run/local ./internal/cluster/worker ./internal/cluster/coordinator/shell
-RACE_PACKAGES = $(sort $(dir $(shell grep -rlE --include='*_test.go' '^func $(RACE_TESTS)\b' $(RACE_FOLDERS))))
+RACE_PACKAGES = $(call packages_with,$(RACE_TESTS),$(RACE_FOLDERS))
 
 race-quick: ## the threaded fits, and coordinators and workers in one process, under the race detector
 	@command -v $$(go env CC) >/dev/null || { echo 'skipped: the race detector needs a C compiler'; exit 0; }; \

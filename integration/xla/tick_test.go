@@ -253,7 +253,7 @@ const tolerance = 1e-10
 // widths are the numbers of lanes that run all ticks.
 var widths = []int{64, 7, 1}
 
-// A test has so many rounds of so many ticks, a number that all widths divide: 10,304 ticks.
+// Under make test-devices, a test has so many rounds of so many ticks, a number that all widths divide: 10,304 ticks.
 const (
 	rounds     = 23
 	roundTicks = 7 * 64
@@ -265,9 +265,9 @@ const (
 func TestTick(t *testing.T) {
 	require.SlowXLA(t)
 	e := open(t)
-	n := rounds
-	if testing.Short() {
-		n = 1
+	n := 2
+	if require.Required("devices") {
+		n = rounds
 	}
 	each(t, func(t *testing.T, s *subject) {
 		k := traceTicks(t, s, kernels.DefaultNUTS())

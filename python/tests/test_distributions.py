@@ -26,6 +26,7 @@ def test_every_distribution_is_listed(library):
     assert library.exported() - set(library.CASES) - set(library.WITHOUT_CASE) == set()
 
 
+@pytest.mark.long
 def test_log_densities(library, tmp_path):
     if shutil.which("go") is None:
         pytest.skip("skipped: no Go to evaluate program files with")

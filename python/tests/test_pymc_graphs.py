@@ -27,6 +27,7 @@ X = np.linspace(0.5, 2, 6)
 pytestmark = pytest.mark.filterwarnings("ignore:Scan return signature")
 
 
+@pytest.mark.long
 def test_random_models(tmp_path):
     if shutil.which("go") is None:
         pytest.skip("skipped: no Go to evaluate program files with")

@@ -49,6 +49,7 @@ def exported(model, args, directory):
 
 
 @pytest.mark.parametrize("seed", range(1, 1 + int(os.environ.get("DREY_RANDOM_MODELS", 2))))
+@pytest.mark.long
 def test_random_models(seed, tmp_path):
     double = seed % 3 == 2
     with widening.x64(double):

@@ -88,6 +88,7 @@ def test_discrete_sites_are_summed_over_all_rows(tmp_path: Path) -> None:
     assert "plates" not in manifest and "each step reads all rows" in manifest["notes"][0]
 
 
+@pytest.mark.long
 def test_an_autoencoder_reaches_numpyros_elbo() -> None:
     """Seeds differ by up to 0.2 an image. A decoder that ignores z would be 7 lower."""
     from autoencoder import Autoencoder, images

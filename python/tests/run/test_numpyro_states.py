@@ -42,6 +42,7 @@ def with_adaptation(state, **fields):
     [(ridge, 2, "nuts", True), (ridge, 120, "nuts", False), (funnel, 8, "split", False)],
     ids=["dense on a cluster", "low rank", "map"],
 )
+@pytest.mark.long
 def test_a_state_carries_its_tuning(model, size, kernel, there, request):
     place = {"cluster": request.getfixturevalue("cluster")} if there else {}
     first = ran(model, size, kernel=kernel, **place)

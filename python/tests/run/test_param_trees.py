@@ -53,6 +53,7 @@ def encoder(x, y=None):
 
 
 @pytest.mark.parametrize("guide", ["laplace", "normal", encoder])
+@pytest.mark.long
 def test_a_tree_is_fitted_and_returned(guide, tmp_path):
     fit = drey.fit(network, X, Y, guide=guide, dir=tmp_path / "fit", **QUICK)
     (weights, rest), empty = fit.params["net$params"]

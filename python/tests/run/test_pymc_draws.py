@@ -35,6 +35,7 @@ def test_every_distribution_is_known():
     assert set(pm.distributions.__all__) == set(families.DRAWN) | families.BY_PYMC | families.OTHERS
 
 
+@pytest.mark.long
 def test_families():
     """With PyTensor's own categorical draws, mixtures and hurdles have probabilities below 1e-20 here."""
     want, model = {}, pm.Model()
@@ -55,6 +56,7 @@ def test_families():
     assert {k: p for k, p in found.items() if p < 0.01 / len(found)} == {}
 
 
+@pytest.mark.long
 def test_what_jax_has_no_sampler_for():
     with pm.Model() as model:
         rate = pm.Gamma("rate", 9, 3)

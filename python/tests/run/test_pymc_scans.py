@@ -26,6 +26,7 @@ def test_threshold():
 
 
 @pytest.mark.filterwarnings("ignore:Scan return signature")
+@pytest.mark.long
 def test_random_steps_with_a_window_in_float32():
     """Without data, the innovations of the sampled path and of the prior's draws are independent standard normals."""
 
