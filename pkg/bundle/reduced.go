@@ -22,12 +22,15 @@ type Reduced struct {
 	Columns []dataset.Column
 	Read    []dataset.Column // the columns that the log density reads
 	Sums    []reduce.Sum     // how the rows were reduced
-	Lookups int              // the products with sparse matrices that the log density looks up instead
 	Parts   int              // of the rows or subjects, which several cores can compute at once; 0 unless they are divided
 	added   []tensor.Param   // of the columns after the model's
 
-	hoisting hoisting
+	hoisting   hoisting
+	hasLookups bool
 }
+
+// HasLookups reports whether r looks up the product of a sparse matrix.
+func HasLookups(r *Reduced) bool { return r.hasLookups }
 
 // hoisting is a log density before and after Reduce has turned its functions of the data into columns.
 type hoisting struct{ before, after *tensor.Func }
@@ -47,7 +50,7 @@ func (b *Bundle) Reduce(columns []dataset.Column, mixed bool) (*Reduced, error) 
 }
 
 // ReduceRows is Reduce without the lookups that replace products with sparse matrices.
-func (b *Bundle) ReduceRows(columns []dataset.Column, mixed bool) (*Reduced, error) {
+func ReduceRows(b *Bundle, columns []dataset.Column, mixed bool) (*Reduced, error) {
 	return b.reduce(columns, mixed, reduce.Rows)
 }
 
@@ -191,7 +194,7 @@ func (r *Reduced) sums(mixed bool, rewrite reduce.Rewrite) (*tensor.Func, error)
 			return r.LogDensity, err
 		}
 	}
-	r.Sums, r.Lookups = s.Sums, s.Lookups
+	r.Sums, r.hasLookups = s.Sums, s.Lookups > 0
 	r.add(g, s.Data)
 	return g, nil
 }

@@ -38,7 +38,7 @@ func (d indicatorDesign) matrix(rng *rand.Rand) *tensor.Array {
 		for i := range d.rows {
 			x := 1.0
 			if d.hasSlopes && k == len(d.levels)-1 {
-				x = rng.NormFloat64()
+				x = rng.ExpFloat64()
 			}
 			factor[rng.IntN(levels)][i] = x
 		}
@@ -122,10 +122,10 @@ func reducedRegression(t *testing.T, rng *rand.Rand, x *tensor.Array, product fu
 
 func TestIndicatorsBecomeLookups(t *testing.T) {
 	rng := rand.New(rand.NewPCG(7, 8))
-	for range 8 {
+	for i := range 8 {
 		d := indicatorDesign{
 			rows: 300 + rng.IntN(400), covariates: rng.IntN(3), levels: []int{60 + rng.IntN(40), 30 + rng.IntN(20)}[:1+rng.IntN(2)],
-			dropsFirst: rng.IntN(2) == 0, isCentred: rng.IntN(2) == 0, hasSlopes: rng.IntN(2) == 0,
+			dropsFirst: i&1 > 0, isCentred: i&2 > 0, hasSlopes: i&4 > 0,
 		}
 		x := d.matrix(rng)
 		for name, product := range designProducts {

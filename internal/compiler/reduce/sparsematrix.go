@@ -56,21 +56,21 @@ func (m dataMatrix) sparseLayout(cost int) (l *sparseLayout) {
 // layoutOfEvery returns the layout of every step-th row.
 func (m dataMatrix) layoutOfEvery(step int) *sparseLayout {
 	l := &sparseLayout{usual: m.majorities(step)}
-	others, seen := make([]int, m.columns()), 0
+	others, smaller, seen := make([]int, m.columns()), make([]int, m.columns()), 0
 	for row := 0; row < m.rows(); row += step {
 		seen++
 		for k, usual := range l.usual {
-			switch x := m.at(row, k); {
-			case x == usual:
-			case math.Abs(x) >= math.Abs(usual):
+			if x := m.at(row, k); x != usual {
 				others[k]++
-			default: // subtracting the usual value would lose the digits of x
-				others[k] = m.rows()
+				if !(math.Abs(x) >= math.Abs(usual)) {
+					smaller[k]++
+				}
 			}
 		}
 	}
 	for k, n := range others {
-		if n*lookupCost > seen {
+		losesDigits := 2*smaller[k] > n // by subtracting the usual value
+		if n*lookupCost > seen || losesDigits {
 			l.dense, l.usual[k] = append(l.dense, k), 0
 		} else {
 			l.sparse = append(l.sparse, k)

@@ -19,7 +19,7 @@ import (
 // reduced, arranged or not.
 func InMemory(m, reduced *bundle.Reduced, run func() (*bundle.Reduced, error), o Options) (*Density, error) {
 	d := &Density{Model: m}
-	if reduced.Lookups > 0 && len(reduced.Sums) == 0 { // it has all rows, and they are cheaper
+	if bundle.HasLookups(reduced) && len(reduced.Sums) == 0 { // it has all rows, and they are cheaper
 		m = reduced
 	}
 	c, read, err := cutManyRows(m, reduced)

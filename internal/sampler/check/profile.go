@@ -14,6 +14,7 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/execute/watchdog"
 	"github.com/drey-sampler/drey/internal/numeric"
+	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -105,7 +106,7 @@ func (k *checker) timeParts(c *partition, forwardOnly bool) ([]float64, error) {
 		if err != nil {
 			return nil, err
 		}
-		if len(k.plan.Run.Sums)+k.plan.Run.Lookups > 0 {
+		if len(k.plan.Run.Sums) > 0 || bundle.HasLookups(k.plan.Run) {
 			f, wrt, in = withStatistics(f, wrt, in)
 		}
 		g := boundFunc{f: f}

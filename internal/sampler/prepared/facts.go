@@ -18,6 +18,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/svi"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/text/message"
+	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
@@ -81,7 +82,7 @@ func (b *builder) describeBase() {
 		f.Rows = b.Model.Rows.Len()
 	}
 	f.DataBytes = int64(modeldata.BytesOf(b.base.Read))
-	f.SufficientStatistics = slices.ContainsFunc(b.base.Sums, func(s reduce.Sum) bool { return !s.Left && s.Rows >= f.Rows })
+	f.SufficientStatistics = slices.ContainsFunc(b.base.Sums, func(s reduce.Sum) bool { return !s.Left && s.Rows > f.Rows })
 }
 
 // target returns the density that the chains evaluate, with sufficient statistics if it has any.
@@ -115,8 +116,8 @@ func (b *builder) withSufficientStatistics(bundle *model.Bundle) (run *model.Red
 	return run, nil
 }
 
-func (b *builder) reduceRows(bundle *model.Bundle) (*model.Reduced, error) {
-	return bundle.ReduceRows(b.Model.Columns, b.Model.Precision() == model.Mixed)
+func (b *builder) reduceRows(target *model.Bundle) (*model.Reduced, error) {
+	return bundle.ReduceRows(target, b.Model.Columns, b.Model.Precision() == model.Mixed)
 }
 
 // hasBlockSums reports whether Gibbs blocks have sufficient statistics, if that is left to drey. They are accumulated in

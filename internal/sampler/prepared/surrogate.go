@@ -18,15 +18,17 @@ import (
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/text/message"
+	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
 // separateRows moves the sum over the rows out of the model.
 func (b *builder) separateRows() error {
 	_, err := b.rows()
+	var base *model.Reduced
 	var cut *reduce.Cut
 	if err == nil {
-		cut, err = b.base.Cut("")
+		base, cut, err = b.cutRows()
 	}
 	if errors.As(err, new(*reduce.Obstacle)) {
 		if run, failure := b.inChains(); failure == nil && b.Divided {
@@ -34,7 +36,7 @@ func (b *builder) separateRows() error {
 		}
 	}
 	if err == nil {
-		b.separated, err = b.base.Outside(cut, min(cut.Rows, pass.ShardRows))
+		b.separated, err = base.Outside(cut, min(cut.Rows, pass.ShardRows))
 	}
 	if b.facts.Separation = (&plan.Separation{Obstacle: err}); err == nil {
 		b.facts.Separation = &plan.Separation{Rows: cut.Rows, Inputs: cut.Values.Out[0].Shape[0], RestSeconds: b.facts.Loops.Estimate(b.separated.LogDensity).Seconds}
@@ -42,6 +44,23 @@ func (b *builder) separateRows() error {
 		return err // the rows could not be read, or are invalid
 	}
 	return nil
+}
+
+// cutRows returns a form of the model with its cut. Lookups may let sufficient statistics replace rows that must be shared, as
+// in a stored run, and its matrices then stay dense.
+func (b *builder) cutRows() (base *model.Reduced, cut *reduce.Cut, err error) {
+	if cut, err = b.base.Cut(""); err == nil || !bundle.HasLookups(b.base) || b.given.ShareRows != plan.Yes {
+		return b.base, cut, err
+	}
+	target, err := b.targetBundle()
+	if err != nil {
+		return nil, nil, err
+	}
+	if base, err = b.reduceRows(target); err != nil {
+		return nil, nil, err
+	}
+	cut, err = base.Cut("")
+	return base, cut, err
 }
 
 // expandRows replaces the rows by a Taylor expansion, or by a subsample.
@@ -91,7 +110,7 @@ func (b *builder) expandRows() error {
 // forShards returns base, unless none of its reductions pays when rows are summed in shards, each of which recomputes the
 // lookup table of distinct rows. Its matrices are dense, as the rows in a stored expansion are.
 func (b *builder) forShards() (base *model.Reduced, err error) {
-	if base = b.base; base.Lookups > 0 {
+	if base = b.base; bundle.HasLookups(base) {
 		if base, err = b.reduceRows(b.Bundle); err != nil {
 			return nil, err
 		}

@@ -21,7 +21,7 @@ func onDistinctRows(outer *tensor.Func, run *bundle.Reduced) (*tensor.Func, []da
 	isMerged := func(s reduce.Sum) bool { return s.Rows >= reduce.MinArrangedRows && s.Kinds > 0 && !s.Left }
 	// A loop or a call may have derivative rules that its value alone lacks.
 	hasRules := slices.ContainsFunc([]tensor.Op{tensor.OpCall, tensor.OpWhile, tensor.OpScan}, outer.Body.Contains)
-	if (run.Lookups == 0 && !slices.ContainsFunc(run.Sums, isMerged)) || hasRules {
+	if (!bundle.HasLookups(run) && !slices.ContainsFunc(run.Sums, isMerged)) || hasRules {
 		return outer, columns, nil
 	}
 	// reduce.Run takes all parameters but the first for data, so it gets the effects and the position as one.

@@ -66,13 +66,13 @@ func svdJVP(_, out, da []tensor.Value) []tensor.Value {
 	image := da[0].MatMul(v)
 	change := transposed(u).MatMul(image)
 	across, down := values.ExpandDims(-2), values.ExpandDims(-1)
-	sum := across.Add(down)
+	noise := perMatrix(values.MaxOver(-1)).Mul(16 * float64(u.Dim(-2)) * rounding(values)) // exceeds the values' errors
 	over := func(x tensor.Value, least any) tensor.Value {
 		isZero := x.Abs().Le(least)
 		return tensor.Select(isZero, 0.0, tensor.Select(isZero, 1.0, x).Reciprocal())
 	}
-	together := change.Add(transposed(change)).Mul(over(across.Sub(down), sum.Mul(4*rounding(values)))).Mul(0.5)
-	apart := change.Sub(transposed(change)).Mul(over(sum, 0.0)).Mul(0.5)
+	together := change.Add(transposed(change)).Mul(over(across.Sub(down), noise)).Mul(0.5)
+	apart := change.Sub(transposed(change)).Mul(over(across.Add(down), 0.0)).Mul(0.5)
 	du := u.MatMul(together.Add(apart))
 	if u.Dim(-2) > u.Dim(-1) {
 		du = du.Add(image.Sub(u.MatMul(change)).Mul(over(across, 0.0)))

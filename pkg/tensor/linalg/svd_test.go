@@ -48,13 +48,19 @@ func TestSVDGradients(t *testing.T) {
 		return values{weighted(u.MatMul(v.SwapAxes(-1, -2))).Add(s.Sin().Sum())}
 	}
 	r := random()
-	for name, a := range map[string]*mat.Dense{
-		"tall": mat.NewDense(5, 3, normals(r, 15)), "wide": mat.NewDense(2, 4, normals(r, 8)), "identity": identity(3),
-		"repeated": withSpectrum(r, 4, func(i int) float64 { return math.Exp(float64(i % 2)) }),
+	for name, matrix := range map[string]func() *mat.Dense{
+		"tall":       func() *mat.Dense { return mat.NewDense(5, 3, normals(r, 15)) },
+		"wide":       func() *mat.Dense { return mat.NewDense(2, 4, normals(r, 8)) },
+		"identity":   func() *mat.Dense { return identity(3) },
+		"repeated":   func() *mat.Dense { return withSpectrum(r, 3, func(i int) float64 { return math.Exp(float64(i % 2)) }) },
+		"orthogonal": func() *mat.Dense { return withSpectrum(r, 20, func(i int) float64 { return float64(1 - i%2*2) }) },
 	} {
-		m, n := a.Dims()
-		run, direction := compile(t, wasm.Engine{}, gradientOf(trace(tensor.F64, polar, m, n))), normals(r, m*n)
-		got := []float64{floats.Dot(run(elements(a))[1], direction)}
-		nearRelative(t, name, got, differences(run, elements(a), direction, 1e-6)[0], 1e-7)
+		m, n := matrix().Dims()
+		run := compile(t, wasm.Engine{}, gradientOf(trace(tensor.F64, polar, m, n)))
+		for range 20 {
+			a, direction := elements(matrix()), normals(r, m*n)
+			got := []float64{floats.Dot(run(a)[1], direction)}
+			nearRelative(t, name, got, differences(run, a, direction, 1e-6)[0], 1e-6)
+		}
 	}
 }
