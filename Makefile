@@ -157,6 +157,7 @@ test-devices: ## install XLA's CUDA plugin (4 GB), compile for GPUs without one,
 	DREY_REQUIRE=devices go run ./internal/dev/gotest -timeout 2h -v -run TestDevice ./integration/xla
 	DREY_REQUIRE=xla,devices go run ./internal/dev/gotest -timeout 2h -v -run 'TestTick|TestGoXLA' ./integration/xla
 	DREY_XLA_VIRTUAL_DEVICES=1 go run ./internal/dev/gotest -timeout 2h -v -run TestEngine ./integration/kernels -engine xla:cpu
+	DREY_REQUIRE=devices go run ./internal/dev/gotest -timeout 2h -v -run TestDeviceCalibration ./integration/sbc
 
 test-python: ## the Python package's tests; needs JAX, NumPyro and pytest
 	sh python/test.sh

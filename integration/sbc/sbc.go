@@ -58,6 +58,8 @@ type Case struct {
 	// Plan, which may be nil, returns the programs and settings for the data of one simulation, or nil to skip it. Skipping
 	// by the data alone leaves the ranks uniform.
 	Plan func(m *model.Model) (*prepared.Sampler, error)
+	// Sample, which may be nil, makes a whole run for the data of one simulation, and returns each quantity's draws.
+	Sample func(m *model.Model, simulation int) ([][]float64, error)
 	// Replace, which may be nil, returns the program that runs in the place of one, or nil: a planted bug.
 	Replace func(f *tensor.Func) (*tensor.Func, error)
 }
@@ -174,7 +176,7 @@ func newSimulator(c Case) (*simulator, error) {
 		wanted[q.Site] = true
 	}
 	c.Chain.Keep = func(site string) bool { return wanted[site] }
-	if s.c, s.bundle = c, b; c.Bundle != nil || c.Plan != nil {
+	if s.c, s.bundle = c, b; c.Bundle != nil || c.Plan != nil || c.Sample != nil {
 		return s, nil
 	}
 	if s.program, err = chain.Compile(s.data, b, c.Model.Columns, c.Chain, []chain.Start{s.start}); err != nil {
@@ -197,17 +199,22 @@ func (s *simulator) closeProgram() error {
 	return err
 }
 
-// renew makes the programs for the data that were simulated last.
-func (s *simulator) renew() error {
-	if err := s.closeProgram(); err != nil {
-		return err
-	}
+// simulated returns the model with the data that were simulated last.
+func (s *simulator) simulated() *model.Model {
 	m := *s.c.Model
 	m.Columns = slices.Clone(m.Columns)
 	for i, column := range m.Columns {
 		m.Columns[i].Bytes = slices.Clone(s.prior.Raw(s.results[column.Name]))
 	}
-	r, cfg, err := s.programsOf(&m)
+	return &m
+}
+
+// renew makes the programs for the data that were simulated last.
+func (s *simulator) renew() error {
+	if err := s.closeProgram(); err != nil {
+		return err
+	}
+	r, cfg, err := s.programsOf(s.simulated())
 	if err != nil {
 		return err
 	}
@@ -277,6 +284,9 @@ func (s *simulator) simulate(i uint32) ([]float64, error) {
 
 // posterior returns draws of the quantities under the data put last, as many as their ESS asks for.
 func (s *simulator) posterior(i int, out *Calibration) ([][]float64, error) {
+	if s.c.Sample != nil {
+		return s.c.Sample(s.simulated(), i)
+	}
 	if s.c.Chain.Pooled {
 		return s.together(i, out)
 	}
