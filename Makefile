@@ -5,7 +5,7 @@
 export CGO_ENABLED ?= 0
 
 # Compiling and tracing allocate much and keep little, so collecting garbage less often saves CPU time.
-run build same-draws test test-short test-long lint cross test-arm64 test-arm64-quick accuracy sbc traps soak: export GOGC ?= 400
+run build same-draws test test-short test-long test-long-quick lint cross test-arm64 test-arm64-quick accuracy sbc traps soak: export GOGC ?= 400
 
 # With an empty build cache, compiling and linking are nearly half of make test. Leaving out DWARF and the compiler's
 # concurrent back end (go runs packages in parallel anyway) saves a fifth of that and does not change the machine code.
@@ -60,7 +60,7 @@ build: ## build bin/drey
 # the tests that run it, so they get a copy that changes only with its content.
 DREY    := drey$(shell go env GOEXE)
 RUN_DREY = test test-long test-xla test-objects test-browser test-manual test-load soak
-RUN_DREY += test-kubernetes test-kubernetes-quick
+RUN_DREY += test-long-quick test-kubernetes test-kubernetes-quick
 $(RUN_DREY): bin/test/$(DREY)
 $(RUN_DREY): export DREY_TEST_BINARY = $(CURDIR)/bin/test/$(DREY)
 
@@ -72,7 +72,7 @@ bin/test/$(DREY): build
 test: ## the tests that every change must pass
 	DREY_SUITE=quick go run ./internal/dev/gotest $(TIMEOUT) ./integration/cluster ./pkg/dist ./pkg/transport/nats ./...
 
-.PHONY: ci bin/ci test-release test-stablehlo test-cgo test-kubernetes-quick test-python-quick race-quick
+.PHONY: ci bin/ci test-release test-stablehlo test-cgo test-kubernetes-quick test-long-quick test-python-quick race-quick
 ci test-release: export GOFLAGS := $(USER_GOFLAGS)
 
 ci: ## what CI runs, after installing what its tests use: at most an hour
@@ -87,6 +87,9 @@ test-release: ## CI's steps and all slower ones, unless they have passed with to
 
 test-long: ## the long statistical and fault-injection cases that make test leaves out or reduces
 	DREY_SUITE=long go run ./internal/dev/gotest $(TIMEOUT)
+
+test-long-quick: ## those of them with real clusters, stored runs and dead code, and the packages that make test leaves out whole
+	DREY_SUITE=long go run ./internal/dev/gotest $(TIMEOUT) ./integration/cluster ./integration/stored ./internal/dev/lint
 
 test-short: ## the quick tests, for the edit-test loop
 	DREY_SUITE=quick go run ./internal/dev/gotest $(TIMEOUT) -short ./...

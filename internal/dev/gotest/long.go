@@ -53,6 +53,16 @@ func parseLong(text string) (longList, error) {
 	return l, nil
 }
 
+// within returns the list with the cases of only those packages that args names, if it names any, and the other arguments.
+// The packages that are moved whole stay, since make test runs nothing of them.
+func (l longList) within(args []string) (longList, []string) {
+	isPackage := func(arg string) bool { return strings.HasPrefix(arg, "./") }
+	if slices.ContainsFunc(args, isPackage) {
+		l.tests = slices.DeleteFunc(slices.Clone(l.tests), func(t longTest) bool { return !slices.Contains(args, "./"+t.dir) })
+	}
+	return l, slices.DeleteFunc(slices.Clone(args), isPackage)
+}
+
 // commands returns the arguments of each go test that a suite needs. suite is a value of require.SuiteVariable, args are
 // the caller's arguments, and list returns the directories that ./... stands for.
 func (l longList) commands(suite string, args []string, list func() ([]string, error)) ([][]string, error) {

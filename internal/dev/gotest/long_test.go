@@ -30,6 +30,10 @@ func TestSuiteArguments(t *testing.T) {
 			t.Errorf("suite %q with %s: got %q, %v, want %q", c.suite, c.args, got, err, c.want)
 		}
 	}
+	some, rest := long.within([]string{"-v", "./b/c"})
+	if got, _ := some.commands("long", rest, list); !slices.EqualFunc(got, [][]string{{"-run", "^TestC$", "./b/c", "-v"}, {"./b", "-v"}}, slices.Equal) {
+		t.Errorf("the cases of one package: got %q", got)
+	}
 	if _, err := long.commands("slow", nil, list); err == nil {
 		t.Error("an unknown suite is accepted")
 	}

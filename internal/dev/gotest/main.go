@@ -2,7 +2,7 @@
 // the reason, and how many tests there were. go test alone is silent about skips in packages that pass.
 //
 // With DREY_SUITE=quick it leaves out the tests that long.txt lists as moved. With DREY_SUITE=long it runs only the
-// tests of that list, and takes no packages. If DREY_OUTCOMES names a file, it adds the outcomes to it.
+// tests of that list; packages among the arguments select its cases. If DREY_OUTCOMES names a file, it adds the outcomes to it.
 package main
 
 import (
@@ -35,6 +35,11 @@ func run(suite string, args []string) error {
 	long, err := parseLong(longText)
 	if err != nil {
 		return err
+	}
+	if suite == require.LongSuite {
+		if long, args = long.within(args); len(long.tests) == 0 {
+			return errors.New("long.txt lists no case of these packages")
+		}
 	}
 	commands, err := long.commands(suite, args, listPackages)
 	if err != nil {

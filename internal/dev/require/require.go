@@ -26,7 +26,7 @@ const (
 )
 
 // Size returns the number of cases or draws for a test: reduced under make test and -short, and otherwise full. A test
-// that calls it must be listed as reduced in long.txt, or CI never runs it at full size.
+// that calls it must be listed as reduced in long.txt, or the release test never runs it at full size.
 func Size[T any](reduced, full T) T {
 	if testing.Short() || os.Getenv(SuiteVariable) == QuickSuite {
 		return reduced
