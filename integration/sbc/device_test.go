@@ -13,7 +13,6 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/run/local/localtest"
-	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/settings"
@@ -39,7 +38,7 @@ func TestDeviceCalibration(t *testing.T) {
 			c.Sample = func(m *model.Model, simulation int) (out [][]float64, _ error) {
 				cfg := plan.DefaultConfig()
 				cfg.Seed, cfg.Engine, cfg.Chains, cfg.Draws = new(testseed.Shift(uint64(simulation))), "xla:cpu", chains, draws
-				cfg.Kernel, cfg.ShareRows, cfg.Reduce = string(chain.Split), plan.Yes, false // as for many rows
+				cfg.ShareRows, cfg.Reduce = plan.Yes, false // as for many rows
 				r, err := local.Run(t.Context(), cfg, modeldata.Model{Model: m}, nil)
 				if err != nil {
 					return nil, err

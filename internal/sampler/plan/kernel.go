@@ -128,7 +128,9 @@ func (p *Plan) dropUnused() {
 		}
 		if p.ignored = append(p.ignored, store.PlanAlternative{Name: d.Key, Reason: why}); p.auto() && d.Name != "target-accept" {
 			given.Set(unset)
-			reflect.ValueOf(d.Field(&p.given.Settings)).Elem().Set(unset)
+			if p.Next == Nothing { // a measurement serves the kernels that are still open, which may have the setting
+				reflect.ValueOf(d.Field(&p.given.Settings)).Elem().Set(unset)
+			}
 		}
 	}
 }

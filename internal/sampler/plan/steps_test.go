@@ -56,3 +56,13 @@ func TestSteps(t *testing.T) {
 		}
 	}
 }
+
+// TestForcesAreCheckedForManyChains has a fit during which the provisional kernel, lockstep or chees, shares no rows.
+func TestForcesAreCheckedForManyChains(t *testing.T) {
+	f, cfg := world(all(parameters(100, 4), rows(1000), onXLA, set("chains", MaxAutoChains), set("share-rows", Yes)))
+	clear(f.Maps[:])
+	f.Separation = nil
+	if p, err := Decide(cfg, f); err != nil || p.Next != FitMap || !p.MayStepInF32() {
+		t.Errorf("the plan waits for %v, and asks for forces: %t: %v", p.Next, p.MayStepInF32(), err)
+	}
+}
