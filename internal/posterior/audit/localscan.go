@@ -52,6 +52,9 @@ func (s *search) scanLocals(g *marginal.Normal) []localMode {
 		}
 		return nil
 	})...)
+	if s.passes != nil && !s.onSubsample { // first, or an artefact on one side would make a valley of a slope on the other
+		found = risingOnAllRows(p.On(s.passes), g, found)
+	}
 	sides := map[int]int{} // on which an element has a mode. A slope on one side alone is only skewness
 	for _, m := range found {
 		sides[m.element]++
@@ -59,9 +62,6 @@ func (s *search) scanLocals(g *marginal.Normal) []localMode {
 	found = slices.DeleteFunc(found, func(m localMode) bool {
 		return (m.straddled && sides[m.element] < 2) || !(m.logOdds > modemass.RoughlyNegligible)
 	})
-	if s.passes != nil && !s.onSubsample {
-		found = risingOnAllRows(p.On(s.passes), g, found)
-	}
 	return s.withoutArtefacts(g, confirm(p, g, found))
 }
 

@@ -185,7 +185,7 @@ func (e *Explorer) auditFact() *plan.Audit {
 	// A model that needs the user's starts, as many with differential equations do, has no dispersed chains under NUTS either.
 	fromUser := e.Audit != nil && record.Optima > 0 && e.Given.HasStart()
 	if record.NotMade != "" && !fromUser {
-		return &plan.Audit{Modes: plan.UnknownModes, Failure: errors.New(record.NotMade)}
+		return &plan.Audit{Modes: plan.UnknownModes, Failure: errors.New(record.NotMade), NoPassMode: e.noLevels}
 	}
 	return &plan.Audit{Modes: ModesOf(record), Plateau: hasPlateau(record), FoundByPasses: e.Audit.HeaviestIsFirst(), NoPassMode: e.noLevels}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/numeric/vec"
+	"github.com/drey-sampler/drey/internal/posterior/marginal"
 )
 
 const (
@@ -20,6 +21,8 @@ const (
 	// A level moves by at most maxLevelStep of its prior's standard deviations. Newton's step for a Poisson level with many
 	// counts is far too long, and would shorten the steps of all others.
 	maxLevelStep = 1.5
+	// saddleSteps bound leaveSaddle, in each of which no element moves by more than 1. A resource bound.
+	saddleSteps = 100
 )
 
 // climb returns the position that it reaches from the anchor, and the gain. That is NaN if the anchor is not finite.
@@ -63,15 +66,26 @@ func (mode *Mode) climb() (position []float64, gain float64) {
 	return position, value - first
 }
 
+// leaveSaddle climbs with the scales held, by a method that needs no curvature. From a saddle, Newton's steps wander and the
+// scales run away.
+func (m *posterior) leaveSaddle(position []float64) []float64 {
+	position, _, _ = marginal.Maximise(func(position []float64) (float64, []float64) {
+		values, gradients := m.evaluate(m.pass, position)
+		assign(gradients[0], m.scales, make([]float64, len(m.scales)))
+		return values[0], gradients[0]
+	}, position, saddleSteps, func(int) bool { return true })
+	return position
+}
+
 // newton multiplies a gradient by the covariance of the approximation.
 func (mode *Mode) newton(stretches lowRank, gradient []float64) []float64 {
 	z := mode.factor.whiten(vec.Permuted(gradient, mode.levels))
-	marginal := vec.Permuted(gradient, mode.dense)
-	mode.response.transposed().addTo(marginal, -1, z)
+	reduced := vec.Permuted(gradient, mode.dense)
+	mode.response.transposed().addTo(reduced, -1, z)
 	for range 2 {
 		stretches.addTo(z, 1, z)
 	}
-	return mode.along(vec.Combine(project(mode.root, marginal), mode.root), z)
+	return mode.along(vec.Combine(project(mode.root, reduced), mode.root), z)
 }
 
 // along returns the change of the position in which the levels follow a change of the dense parameters, and move by a

@@ -91,9 +91,15 @@ func (mode *Mode) find(m *posterior, position []float64) error {
 	signs := m.Signs(len(m.levels))
 	sd := ones(len(m.levels))
 	for round := range maxRounds {
-		if err := mode.measure(m, position, sd); err != nil {
+		err := mode.measureLevels(m, position, sd)
+		if round == 0 && mode.onSaddle {
+			position = m.leaveSaddle(position)
+			err = mode.measureLevels(m, position, sd)
+		}
+		if err != nil {
 			return err
 		}
+		mode.measureSubspace()
 		if round > 0 { // before, the curvature says little about the levels' spread
 			assign(mode.offset, m.levels, mode.factor.spread(signs))
 		}
@@ -121,18 +127,24 @@ func (mode *Mode) find(m *posterior, position []float64) error {
 
 func reciprocal(x float64) float64 { return 1 / x }
 
-// measure sets the quadratic, apart from its linear terms. sd is about that of each level.
-func (mode *Mode) measure(m *posterior, position, sd []float64) error {
+// measureLevels begins a quadratic with the curvature of the levels. sd is about that of each.
+func (mode *Mode) measureLevels(m *posterior, position, sd []float64) error {
 	origin := m.withoutEffects(position)
 	q := &quadratic{posterior: m, reference: m.newReference(origin), anchor: position}
 	mode.quadratic = q
 	if err := q.checkPrior(origin); err != nil {
 		return err
 	}
-	mode.factor = q.setLevelCurvature(m.measureLevels(position, mode.offset, sd))
+	mode.factor = q.setLevelCurvature(m.levelHessian(position, mode.offset, sd))
 	if !numeric.IsFinite(numeric.Sum(vec.Each(mode.factor.diagonal, reciprocal))) {
 		return errNoMode
 	}
+	return nil
+}
+
+// measureSubspace completes the quadratic, apart from its linear terms.
+func (mode *Mode) measureSubspace() {
+	m := mode.posterior
 	mode.measureAxes()
 
 	// Moving all levels of a factor is undone exactly by an intercept, or by another factor.
@@ -144,7 +156,6 @@ func (mode *Mode) measure(m *posterior, position, sd []float64) error {
 	}
 	mode.subspace.add(means)
 	mode.setReduction(mode.subspace.followAxes())
-	return nil
 }
 
 // measureAxes sets the subspace, with units that suit the dense parameters.

@@ -161,3 +161,28 @@ func TestFailedPassIsNoRefusal(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+// TestProductsOfEffects has an item's slope times a person's ability less its difficulty. At the origin each item is on a
+// saddle, and no row depends on the slopes or on their scale.
+func TestProductsOfEffects(t *testing.T) {
+	const people, items, each = 600, 40, 30
+	g := testmodels.NewGenerator(4)
+	ability, difficulty, logSlope := g.Normals(people, 1), g.Normals(items, 1), g.Normals(items, 0.3)
+	var person, item []int
+	var y []float64
+	for row, noise := range g.Normals(people*each, 1.7) {
+		i, j := row/each, g.IntN(items)
+		person, item = append(person, i), append(item, j)
+		y = append(y, math.Max(0, math.Copysign(1, math.Exp(logSlope[j])*(ability[i]-difficulty[j])+noise)))
+	}
+	mode, r, _ := fit(t, func(c *model.Context) {
+		distance := testmodels.Standard(c, "ability", people).Take(vec.Integers(person), 0).
+			Sub(coefficient(c, "mean")).Sub(nonCentred(c, "difficulty", items, item))
+		slope := testmodels.Standard(c, "slope", items).Mul(scale(c, "sd_slope")).Exp().Take(vec.Integers(item), 0)
+		c.Factor("y", dist.BernoulliLogits(slope.Mul(distance)).LogProb(tensor.Lift(vec.Vector(y))).Sum())
+	})
+	sds := slices.Sorted(slices.Values(vec.Each(mode.best, math.Exp)))
+	if len(sds) != 2 || math.Abs(sds[0]-0.3) > 0.1 || math.Abs(sds[1]-1) > 0.25 || r.Steps > 6 {
+		t.Errorf("the scales are %.2f, want 0.3 and 1; a draw takes %.1f steps", sds, r.Steps)
+	}
+}

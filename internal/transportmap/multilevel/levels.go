@@ -6,6 +6,9 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/numeric"
+	"github.com/drey-sampler/drey/internal/numeric/dense"
+	"github.com/drey-sampler/drey/internal/numeric/lanes"
 	"github.com/drey-sampler/drey/internal/numeric/vec"
 )
 
@@ -36,6 +39,57 @@ func (a *levelMatrix) times(x []float64) []float64 {
 		})
 	}
 	return out
+}
+
+// block returns the places of one level's entries in some twins, row-major. They are nil where two twins have no link.
+func (a *levelMatrix) block(twins []int, level int) []*float64 {
+	n := len(twins)
+	places := make([]*float64, n*n)
+	for i, twin := range twins {
+		f := &a.factors[twin]
+		places[i*n+i] = &a.diagonal[f.from+level]
+		for j := i + 1; j < n; j++ {
+			if k := f.linkTo(twins[j]); k != nil {
+				places[i*n+j] = &a.entries[k.index][level]
+				places[j*n+i] = places[i*n+j]
+			}
+		}
+	}
+	return places
+}
+
+// A level is a saddle if its likelihood curves upwards by the share clearSaddle of the posterior's curvature. That exceeds the
+// error of the differences, which decides the sign where a level has fewer rows than twins.
+const clearSaddle = 0.01
+
+// flattenSaddles makes a likelihood's curvature positive semidefinite in each level of some twins, by adding to its diagonal
+// until the least eigenvalue is 0. A product of effects, such as an item's slope and difficulty, is a saddle far from the
+// mode. The posterior's curvature grows by as much. It returns the number of clear saddles.
+func (a *levelMatrix) flattenSaddles(twins []int, posterior *levelMatrix) (saddles int) {
+	n, first := len(twins), a.factors[twins[0]]
+	scaled := make([]float64, n*n)
+	for level := range first.to - first.from {
+		own, whole := a.block(twins, level), posterior.block(twins, level)
+		for i, place := range own {
+			if scaled[i] = 0; place != nil {
+				scaled[i] = *place / math.Sqrt(*whole[i/n*(n+1)]**whole[i%n*(n+1)])
+			}
+		}
+		if !numeric.IsFinite(numeric.Sum(scaled)) || lanes.Factor(slices.Clone(scaled), n) {
+			continue
+		}
+		values, _ := dense.Eigen(n, scaled)
+		lift := max(0, -slices.Min(values))
+		if lift > clearSaddle {
+			saddles++
+		}
+		for i := range n {
+			added := float64(lift * *whole[i*(n+1)])
+			*own[i*(n+1)] += added
+			*whole[i*(n+1)] += added
+		}
+	}
+	return saddles
 }
 
 // levelFactor is a Cholesky factor L, with the pattern of a levelMatrix. Children are eliminated before their parents, which
@@ -138,9 +192,9 @@ func (l *levelFactor) conditionalSD() []float64 {
 	return vec.Each(precisions, func(precision float64) float64 { return 1 / math.Sqrt(precision) })
 }
 
-// measureLevels returns the negative Hessian in the levels, averaged over position ± offset. The levels of a factor share no
+// levelHessian returns the negative Hessian in the levels, averaged over position ± offset. The levels of a factor share no
 // row, so one difference of gradients moves them all (Curtis, Powell & Reid 1974). sd is about that of each level.
-func (m *posterior) measureLevels(position, offset, sd []float64) *levelMatrix {
+func (m *posterior) levelHessian(position, offset, sd []float64) *levelMatrix {
 	points := [][]float64{position}
 	for _, f := range m.factors {
 		points = append(points, moved(position, m.levels[f.from:f.to], differenceStep, f.of(sd)))

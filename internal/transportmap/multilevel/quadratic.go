@@ -25,6 +25,7 @@ type quadratic struct {
 
 	levelCurvature *levelMatrix
 	levelLinear    []float64
+	onSaddle       bool // as most levels of some factor are
 	// The dense parameters have the levels integrated out, and include their priors unless they are in a group.
 	denseCurvature []float64 // row-major
 	denseLinear    []float64
@@ -43,6 +44,11 @@ func (q *quadratic) setLevelCurvature(hessian *levelMatrix) *levelFactor {
 	q.levelCurvature.diagonal = vec.Plus(hessian.diagonal, -1, prior.diagonal)
 	for k, entries := range prior.entries {
 		q.levelCurvature.entries = append(q.levelCurvature.entries, vec.Plus(hessian.entries[k], -1, entries))
+	}
+	for i, f := range q.factors {
+		if f.twins[0] == i && len(f.twins) > 1 && 2*q.levelCurvature.flattenSaddles(f.twins, hessian) > f.to-f.from {
+			q.onSaddle = true
+		}
 	}
 	return hessian.factorise()
 }
