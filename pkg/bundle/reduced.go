@@ -100,9 +100,10 @@ func (r *Reduced) Arrange() (*Reduced, error) {
 }
 
 // DivideSubjects returns r with independent subjects, such as patients with an ODE each, divided into parts for several
-// cores, or r itself if there are none. Results are unchanged up to rounding. It comes after Arrange.
+// cores, or r itself if there are none. Without loops they are the units of large arrays, unless Arrange has divided the rows.
+// Results are unchanged up to rounding. It comes after Arrange.
 func (r *Reduced) DivideSubjects() (*Reduced, error) {
-	if len(r.LogDensity.In) != 1+len(r.Columns) {
+	if len(r.LogDensity.In) != 1+len(r.Columns) || (r.Parts > 1 && !subjects.HasLoop(r.LogDensity)) {
 		return r, nil
 	}
 	d, err := subjects.Divide(r.LogDensity, r.array)

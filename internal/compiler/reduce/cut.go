@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/compiler/simplify"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -71,12 +72,37 @@ type rowNode struct {
 // CutRows separates the sum over the given number of rows from the log density f. If rows is 0, it chooses the longest
 // separable sum. data returns the elements of each parameter after the first, which is the position. If there is no
 // such sum, the error is an *Obstacle.
+//
+// An array with parameters for each unit, such as genes × samples, is cut as the long table of its elements.
 func CutRows(f *tensor.Func, data func(param int) *tensor.Array, rows int) (*Cut, error) {
 	c, err := newCut(f, data, rows)
+	if o, ok := errors.AsType[*Obstacle](err); ok && rows == 0 {
+		if long, failure := cutElements(f, data, o.Rows); failure == nil {
+			c, err = long, nil
+		}
+	}
 	if err != nil {
 		return nil, err
 	}
 	return c.programs()
+}
+
+// cutElements is newCut for the elements of the arrays with so many units, which read the data.
+func cutElements(f *tensor.Func, data func(param int) *tensor.Array, units int) (*cut, error) {
+	c, sums, longest := &cut{source: newSource(f, data)}, map[*tensor.Node]bool{}, 0
+	for _, n := range f.Body.Nodes {
+		if c.isRowSum(n) && n.In[0].Dim(0) == units && n.In[0].Size() > units && c.touches(n.In[0], units, map[*tensor.Node]bool{}) {
+			sums[n], longest = true, max(longest, n.In[0].Size())
+		}
+	}
+	if longest == 0 {
+		return nil, errors.ErrUnsupported
+	}
+	flat, _, err := flattened(f, sums)
+	if err != nil {
+		return nil, err
+	}
+	return newCut(simplify.Run(flat), data, longest)
 }
 
 // newCut finds the sum over rows and its inputs.

@@ -2,6 +2,7 @@ package subjects
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/compiler/workload"
@@ -25,7 +26,7 @@ type batch struct {
 func (p *program) findBatches() {
 	tried := map[seed]bool{}
 	for _, n := range p.f.Body.Nodes {
-		for _, s := range seedsOf(n) {
+		for _, s := range seedsOf(n.Results()[:carries(n)]) {
 			if p.batchOf[n] != nil || tried[s] {
 				continue
 			}
@@ -43,16 +44,47 @@ func (p *program) findBatches() {
 	}
 }
 
+// findUnits sets batchOf for a program without loops. Of the axes of its largest sums, it takes the one along which parts
+// would do the most work.
+func (p *program) findUnits() {
+	var sums []tensor.Value
+	for _, n := range p.f.Body.Nodes {
+		if n.Op == tensor.OpReduceSum && len(n.Shape) == 0 && !p.fixed[n] {
+			sums = append(sums, n.In[0])
+		}
+	}
+	slices.SortStableFunc(sums, func(a, b tensor.Value) int { return b.Size() - a.Size() })
+	var best map[*tensor.Node]*batch
+	most := 0.0
+	for _, s := range seedsOf(sums[:min(len(sums), triedSums)]) {
+		b := p.newBatch(s)
+		if !b.chooseParts() {
+			continue
+		}
+		for _, m := range b.members {
+			p.batchOf[m] = b
+		}
+		if gain := p.gain(p.schedule()); gain > most {
+			best, most = p.batchOf, gain
+		}
+		p.batchOf = map[*tensor.Node]*batch{}
+	}
+	maps.Copy(p.batchOf, best)
+}
+
+// triedSums bounds the sums whose axes are tried. Each axis costs a walk over the program.
+const triedSums = 3
+
 // seed is an axis that may be that of subjects.
 type seed struct {
 	use
 	subjects int
 }
 
-// seedsOf returns the axes of a loop's carries, beginning with the lengths that most of them have.
-func seedsOf(n *tensor.Node) (seeds []seed) {
+// seedsOf returns the axes of some arrays, beginning with the lengths that most of them have.
+func seedsOf(arrays []tensor.Value) (seeds []seed) {
 	count := map[int]int{}
-	for _, v := range n.Results()[:carries(n)] {
+	for _, v := range arrays {
 		for axis, length := range v.Shape() {
 			if length < 2 || v.Size() == 0 {
 				continue

@@ -46,6 +46,17 @@ func (p *program) schedule() []round {
 	}
 }
 
+// gain returns the work that the stages share out, less that of copying their arrays.
+func (p *program) gain(rounds []round) (work float64) {
+	traffic := p.traffic(rounds)
+	for _, r := range rounds {
+		for _, s := range r.stages {
+			work += workload.Threads.Of(s.nodes...) - float64(traffic[s])
+		}
+	}
+	return work
+}
+
 // needs returns what an instruction of the body reads, other than broadcasts.
 func (p *program) needs(n *tensor.Node) (uses []use) {
 	if b := p.batchOf[n]; b != nil {

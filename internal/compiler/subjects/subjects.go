@@ -1,12 +1,13 @@
 // Package subjects finds independent subjects in a traced program, and divides them into parts for several cores.
 //
-// A subject is any unit with a costly loop of its own: a patient whose ODE is solved, or a series that is filtered. The
-// program is usually a log density with its gradient, so this serves every front end, and custom derivatives. The parts
+// A subject is any unit with a costly loop of its own: a patient whose ODE is solved, or a series that is filtered. In a program
+// without loops, it is a unit along an axis of large arrays, such as a gene or a respondent. The program
+// is usually a log density with its gradient, so this serves every front end, and custom derivatives. The parts
 // become the iterations of a Scan without carries, which every engine can run, and the wasm engine runs concurrently.
 //
 // Subjects arrive in three forms:
 //
-//   - A batch lies along an axis of the arrays, as after vmap. The axis is propagated from a loop through the program, as
+//   - A batch lies along an axis of the arrays, as after vmap. The axis is propagated from a loop or a large sum, as
 //     in XLA's SPMD partitioner (batch.go, axes.go, sums.go). Gathers must stay within a subject (indices.go), and a loop
 //     that waits for its last subject must leave the others alone (idle.go). What mixes subjects runs between stages
 //     (stages.go), whose instructions are emitted once for the width of a part (emit.go).
@@ -42,20 +43,36 @@ type limits struct {
 // usual was tuned so that BenchmarkSubjects in the Stan front end is no slower on one core.
 var usual = limits{parts: 16, work: 500_000, elements: 8, traffic: 8, share: 2.0 / 3, repeated: 0.1}
 
+// Without loops, whole vectors make an operation quicker, so a part needs the work that it does in reduce.Arrange. Its copy of
+// the data stays in the cache for the reverse pass: with 4 operations for each element, a choice model was no slower on one core.
+const unitWork, unitTraffic = 2_000_000, 3
+
 // Divide returns f with its subjects divided, or nil if it has none that are worth it. The first parameter of f is the
 // position, and data returns the elements of the others. The results change only by rounding, which depends on nothing but
 // f and the data. Custom derivatives are lost.
 func Divide(f *tensor.Func, data func(param int) *tensor.Array) (*Result, error) {
-	return divide(f, data, usual)
+	l := usual
+	if !HasLoop(f) {
+		l.work, l.traffic = unitWork, unitTraffic
+	}
+	return divide(f, data, l)
+}
+
+// HasLoop reports whether the subjects of f would be those of its loops.
+func HasLoop(f *tensor.Func) bool {
+	return f.Body.Contains(tensor.OpWhile) || f.Body.Contains(tensor.OpScan)
 }
 
 func divide(f *tensor.Func, data func(param int) *tensor.Array, l limits) (*Result, error) {
-	hasLoop := f.Body.Contains(tensor.OpWhile) || f.Body.Contains(tensor.OpScan)
-	if !hasLoop || workload.Threads.Of(f.Body.Nodes...) < 2*l.work {
+	if workload.Threads.Of(f.Body.Nodes...) < 2*l.work {
 		return nil, nil
 	}
 	p := newProgram(simplify.Run(f), data, l)
-	p.findBatches()
+	if HasLoop(f) {
+		p.findBatches()
+	} else {
+		p.findUnits()
+	}
 	parts, parallel := 0, 0.0
 	w := &rewriter{program: p, schedule: p.schedule(), loops: map[*tensor.Node]dividedLoop{}}
 	for _, n := range p.f.Body.Nodes {

@@ -231,6 +231,36 @@ func TestRandomRecursions(t *testing.T) {
 	}
 }
 
+// TestRandomUnits composes steps without a loop on a matrix of units, with a gather within each unit, and a sum that mixes them.
+func TestRandomUnits(t *testing.T) {
+	steps := []func(c value) value{
+		func(c value) value { return c.Mul(c.At(0)) },
+		func(c value) value { return c.MatMul(c.Slice(0, 0, c.Dim(1))) },
+		func(c value) value { return c.Sub(c.Sum(0).Cos()) },
+		func(c value) value { return c.Softmax(1) },
+		func(c value) value { return c.Cumsum(1) },
+		func(c value) value { return c.Cumsum(0) },
+		func(c value) value { return c.Add(c.TakeAlong(c.ArgMax(1)).ExpandDims(1)) },
+		func(c value) value { return c.Reshape(-1).Cos().Reshape(c.Shape()...) },
+	}
+	for seed := range uint64(*programs) {
+		r := rand.New(rand.NewPCG(seed, 4))
+		units, each := 9+r.IntN(20), 2+r.IntN(4)
+		f, args := ofVector(units*each, seed, func(x value) value {
+			c := x.Reshape(units, each)
+			for range 4 {
+				c = steps[r.IntN(len(steps))](c).Sin()
+			}
+			return c.Square().Sum()
+		})
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			if !check(t, must(grad.ValueAndGrad(f, 0)), args, 1e-9) {
+				t.Error("it was not divided")
+			}
+		})
+	}
+}
+
 // TestRandomBatches divides random programs with all operations and control flow, which vmap has batched.
 func TestRandomBatches(t *testing.T) {
 	divided := 0

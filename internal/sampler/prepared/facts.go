@@ -20,6 +20,7 @@ import (
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
 // deriveFacts sets base, and the facts that cost little.
@@ -75,7 +76,7 @@ func (b *builder) describeBase() {
 	f.Rows = 0
 	for _, column := range b.base.Read {
 		if len(column.Shape) > 0 {
-			f.Rows = max(f.Rows, column.Shape[0])
+			f.Rows = max(f.Rows, b.rowsOf(column.Shape))
 		}
 	}
 	if f.OutOfCore = b.Model.Rows != nil; f.OutOfCore {
@@ -83,6 +84,16 @@ func (b *builder) describeBase() {
 	}
 	f.DataBytes = int64(modeldata.BytesOf(b.base.Read))
 	f.SufficientStatistics = slices.ContainsFunc(b.base.Sums, func(s reduce.Sum) bool { return !s.Left && s.Rows > f.Rows })
+}
+
+// rowsOf returns the rows of a column. Observations of units that have parameters of their own count as a long table's do.
+func (b *builder) rowsOf(shape []int) int {
+	has := func(test func(model.SiteInfo) bool) bool { return slices.ContainsFunc(b.Bundle.Manifest.Sites, test) }
+	isObserved := has(func(s model.SiteInfo) bool { return s.Kind == model.Observed && slices.Equal(s.Shape, shape) })
+	if isObserved && has(func(s model.SiteInfo) bool { return s.IsLatent() && slices.Contains(s.Shape, shape[0]) }) {
+		return tensor.NumElements(shape)
+	}
+	return shape[0]
 }
 
 // target returns the density that the chains evaluate, with sufficient statistics if it has any.
