@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any, cast
 
 from drey.errors import InputError
 from drey.origins import Origin
+from drey.origins.blocks import in_blocks
 from drey.results.groups import DRAWN, Group
 
 if TYPE_CHECKING:
@@ -65,18 +66,23 @@ class Bambi(Origin):
         """Returns the parameters of each row, and observations, for other data and each draw of the posterior one."""
         import pandas as pd
 
-        from drey.results import labelled
-
-        trace = labelled.tree({"posterior": labelled.dataset(drawn["posterior"], {})})
-        options = {"sample_new_groups": True} if new_groups else {}
         data = data.to_pandas() if hasattr(data, "to_pandas") else data  # of polars or PyArrow
         data = data if data is None or isinstance(data, pd.DataFrame) else pd.DataFrame(data)
+        if new_groups:  # bambi draws their effects from those of all draws
+            return self._predicted(drawn["posterior"], data, {"sample_new_groups": True}, seed)
+        rows = len(self._model.data if data is None else data)
+        return in_blocks(drawn, 2 * rows, seed, lambda some, seed: self._predicted(some, data, {}, seed))
+
+    def _predicted(self, posterior: Group, data: Any, options: Mapping[str, Any], seed: int) -> Group:
+        from drey.results import labelled
+
+        trace = labelled.tree({"posterior": labelled.dataset(posterior, {})})
         try:
             found = self._model.predict(trace, kind="response", data=data, inplace=False, random_seed=seed, **options)
         except (KeyError, ValueError) as e:
             raise InputError(f"bambi can't predict from these data: {e}") from e
         arrays = {**found["posterior"].data_vars, **found["posterior_predictive"].data_vars}
-        wanted = {name: x.transpose(*DRAWN, ...) for name, x in arrays.items() if name not in drawn["posterior"].arrays}
+        wanted = {name: x.transpose(*DRAWN, ...) for name, x in arrays.items() if name not in posterior.arrays}
         dims = {name: [str(dim) for dim in x.dims] for name, x in wanted.items()}
         coords = {str(dim): labels.values for x in wanted.values() for dim, labels in x.coords.items() if dim not in DRAWN}
         return Group({name: x.values for name, x in wanted.items()}, dims, coords, {})

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, cast
 from drey import models
 from drey.errors import InputError, ModelError
 from drey.origins import WITHOUT_VALUES, Origin, columns
+from drey.origins.blocks import in_blocks
 from drey.results.groups import DRAWN, Group
 
 if TYPE_CHECKING:
@@ -78,22 +79,25 @@ class NumPyro(Origin):
             new = [name for name in latent if np.shape(sites[name]["value"]) != posterior[name].shape[2:]]
             if new and not new_groups:
                 raise InputError(f"{', '.join(new)}: {WITHOUT_VALUES}")
-            known = {name: posterior[name] for name in latent if name not in new}
             wanted = [name for name in sites if name not in latent]
-            shape = next(iter(posterior.values())).shape[:2]
-
-            def predicted(inputs: tuple[Any, Mapping[str, Any]]) -> Any:
-                key, known = inputs
-                draws = {"posterior_samples": known} if known else {"num_samples": shape[0] * shape[1]}
-                return Predictive(model, **draws, batch_ndims=2, return_sites=wanted)(key, *args, **kwargs)
-
-            inputs = jax.random.key(seed), known
             named = dict(zip(names_of(self._model, len(args)), args, strict=True)) | dict(kwargs)
-            for bad in indices.of_function(predicted, inputs, named):
-                if not bad.is_update:
-                    raise InputError(f"data: {bad}: predict only for groups that the model has")
-            found = widening.call(predicted, inputs)
-            return _group({name: np.asarray(found[name]).reshape(*shape, *found[name].shape[2:]) for name in wanted}, drawn)
+
+            def block(some: Group, seed: int) -> Group:
+                shape = next(iter(some.arrays.values())).shape[:2]
+
+                def predicted(inputs: tuple[Any, Mapping[str, Any]]) -> Any:
+                    key, known = inputs
+                    draws = {"posterior_samples": known} if known else {"num_samples": shape[0] * shape[1]}
+                    return Predictive(model, **draws, batch_ndims=2, return_sites=wanted)(key, *args, **kwargs)
+
+                inputs = jax.random.key(seed), {name: some.arrays[name] for name in latent if name not in new}
+                for bad in indices.of_function(predicted, inputs, named):
+                    if not bad.is_update:
+                        raise InputError(f"data: {bad}: predict only for groups that the model has")
+                found = widening.call(predicted, inputs)
+                return _group({name: np.asarray(found[name]).reshape(*shape, *found[name].shape[2:]) for name in wanted}, drawn)
+
+            return in_blocks(drawn, sum(np.size(sites[name]["value"]) for name in wanted), seed, block)
 
     def _declared(self) -> set[str]:
         """Returns the names of the model's own sites, which those of a guide's parameters are not."""

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, cast
 
 from drey.errors import InputError
 from drey.origins import WITHOUT_VALUES, Origin, columns
+from drey.origins.blocks import in_blocks
 from drey.results.groups import DRAWN, Group
 
 if TYPE_CHECKING:
@@ -122,16 +123,23 @@ class PyMC(Origin):
 
         model = self._model
         latent = {rv.name for rv in model.free_RVs} - set(without or ())
-        known = drawn["posterior"]
-        posterior = known._replace(arrays={name: x for name, x in known.arrays.items() if name in latent})
-        groups = {"posterior": posterior, "constant_data": drawn["constant_data"]}  # from which PyMC sees what has changed
-        trace = labelled.tree({name: labelled.dataset(group, {}) for name, group in groups.items()})
         wanted = [v.name for v in (*model.deterministics, *model.observed_RVs)]
-        options: dict[str, Any] = {"random_seed": seed, "progressbar": False, "return_inferencedata": False}
+
+        def block(known: Group, seed: int) -> Group:
+            posterior = known._replace(arrays={name: x for name, x in known.arrays.items() if name in latent})
+            groups = {"posterior": posterior, "constant_data": drawn["constant_data"]}  # from which PyMC sees what has changed
+            trace = labelled.tree({name: labelled.dataset(group, {}) for name, group in groups.items()})
+            options: dict[str, Any] = {"random_seed": seed, "progressbar": False, "return_inferencedata": False}
+            if trial:
+                trace, options["compile_kwargs"] = trace.isel(chain=[0], draw=[0]), {"mode": "FAST_COMPILE"}
+            with _said("predict from these data", _SHAPES):
+                return self._group(pm.sample_posterior_predictive(trace, model, var_names=wanted, **options), labels)
+
         if trial:
-            trace, options["compile_kwargs"] = trace.isel(chain=[0], draw=[0]), {"mode": "FAST_COMPILE"}
-        with _said("predict from these data", _SHAPES):
-            return self._group(pm.sample_posterior_predictive(trace, model, var_names=wanted, **options), labels)
+            return block(drawn["posterior"], seed)
+        lengths = [len(x) for v in model.data_vars if hasattr(v, "get_value") and (x := v.get_value(borrow=True)).ndim]
+        rows = max([*lengths, *(x.size for x in drawn["observed_data"].arrays.values())], default=0)
+        return in_blocks(drawn, rows * len(wanted), seed, block)
 
     def _group(self, arrays: Mapping[str, npt.NDArray[Any]], labels: Mapping[str, Any] | None = None) -> Group:
         """Returns draws with the dimensions that the model names, and the labels that it, or else somebody, gives these."""

@@ -7,6 +7,7 @@ import json
 import math
 import os
 from collections.abc import Iterable, Mapping, Sequence
+from contextlib import AbstractContextManager
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from drey.results import arrays
@@ -100,6 +101,10 @@ class Groups:
     def drawn(self) -> Group:
         """Returns all draws that are not made of others."""
         return joined(self["prior"], self["prior_predictive"]) if self._before else self[self.main]
+
+    def scratch(self, size: int) -> AbstractContextManager[str]:
+        """Returns a temporary directory with room for about that many bytes."""
+        return arrays.scratch(self._directory, size)
 
     def points(self) -> list[str]:
         """Returns the names of the sites of numpyro.param that a fit has optimised."""

@@ -62,6 +62,18 @@ def test_predictions(which, request):
         new.predict(NEW)
 
 
+@pytest.mark.parametrize("which", ["pymc", "numpyro"])
+def test_predictions_in_blocks(which, request, monkeypatch):
+    _, post = request.getfixturevalue(which)
+    monkeypatch.setattr("drey.origins.blocks.BLOCK_BYTES", 8 * 2 * 60 * 110)
+    wide = {"x": np.linspace(-300, 300, 60), "group": GROUP}  # so that a draw in the wrong place is far off
+    y = post.predict(wide)["y"]
+    assert y.shape == (2, 300, 60) and not y.flags.writeable
+    noise = y - post["level"][..., GROUP] - post["slope"][..., None] * wide["x"]
+    assert noise.std() == pytest.approx(0.3, rel=0.02)
+    assert abs(np.corrcoef(noise[:, :110].ravel(), noise[:, 110:220].ravel())[0, 1]) < 0.05
+
+
 def test_models_stay_as_they_are(pymc):
     model, post = pymc
     post.predict({**NEW, "row": ["a", "b"]})
@@ -142,7 +154,7 @@ def test_prior_in_python_takes_seed_and_draws():
             drey.prior(model, progress=False, **{name: value})
 
 
-def test_bambi():
+def test_bambi(monkeypatch):
     """Its intercept is that where the covariates are 0, which PyMC's model has where they have their means."""
     bambi = pytest.importorskip("bambi", reason="skipped: no bambi")
     pd = pytest.importorskip("pandas")
@@ -158,3 +170,6 @@ def test_bambi():
     rows = table.iloc[:3]
     want = model.predict(post, kind="response", data=rows, inplace=False).posterior_predictive["y"].mean()
     assert abs(post.predict(rows)["y"].mean() - float(want)) < 5 * 0.3 / np.sqrt(600)
+    whole = post.predict(rows)["mu"]
+    monkeypatch.setattr("drey.origins.blocks.BLOCK_BYTES", 10_000)
+    assert np.allclose(post.predict(rows)["mu"], whole) and not post.predict(rows)["mu"].flags.writeable
