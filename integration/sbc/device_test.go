@@ -21,9 +21,7 @@ import (
 
 // TestDeviceCalibration has the pass traced into the chains, with forces in 32 bits. Each simulation compiles them anew.
 func TestDeviceCalibration(t *testing.T) {
-	if !require.Required("devices") {
-		t.Skip("skipped: make test-devices runs it")
-	}
+	require.Devices(t)
 	t.Setenv(xla.VirtualVariable, "1")
 	t.Setenv(engines.ProgramsVariable, t.TempDir())
 	for chains, draws := range map[int]int{settings.Default().Chains: 250, plan.MaxAutoChains: 10} {

@@ -18,7 +18,7 @@ import (
 // TestGoXLA records a sampler's calls through drey's PJRT binding, and repeats them through go-xla's. There no buffer is
 // donated or kept between calls: every argument comes from the host.
 func TestGoXLA(t *testing.T) {
-	onlyForDevices(t)
+	require.Devices(t)
 	if _, err := exec.LookPath("gcc"); err != nil {
 		require.Skip(t, "cc", "go-xla needs a C compiler")
 	}

@@ -27,17 +27,9 @@ var kernelLimits = map[deviceRun]int{{"eight-schools", "nuts"}: 25, {"radon", "n
 // numpyroFactor bounds the kernels and bytes of a step, as multiples of NumPyro's. drey's step also starts and stores a draw.
 const numpyroFactor = 1.5
 
-// onlyForDevices leaves a test to make test-devices.
-func onlyForDevices(t *testing.T) {
-	t.Helper()
-	if !require.Required("devices") {
-		t.Skip("skipped: make test-devices runs it")
-	}
-}
-
 func openTarget(t *testing.T, description string) *xlaengine.Target {
 	t.Helper()
-	onlyForDevices(t)
+	require.Devices(t)
 	if err := xlaengine.Built(); err != nil {
 		require.Skip(t, "cuda", err.Error())
 	}

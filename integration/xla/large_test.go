@@ -126,7 +126,7 @@ func TestGPULargeModels(t *testing.T) {
 // TestDeviceTraffic checks that a default run moves at most four times the bytes of its data and its draws. The draws
 // outweigh the data at any size of the model, so a small one does.
 func TestDeviceTraffic(t *testing.T) {
-	onlyForDevices(t)
+	require.Devices(t)
 	needXLA(t)
 	t.Setenv(xlaengine.VirtualVariable, "1")
 	cfg, seed := plan.DefaultConfig(), uint64(56)

@@ -29,11 +29,18 @@ func lookups(cost denseCost) Rewrite {
 func withLookups(f *tensor.Func, data func(param int) *tensor.Array, cost denseCost) (*Result, error) {
 	s, w := newSource(f, data), &rewriter{float: f.Float}
 	made := map[*tensor.Node]func(*emission) tensor.Value{}
-	for _, n := range liveNodes(f) {
+	isLarge := func(n *tensor.Node) bool {
 		p := s.dataProductOf(n)
-		if p == nil || p.matrix.Size() < leastSparse {
+		return p != nil && p.matrix.Size() >= leastSparse
+	}
+	if !slices.ContainsFunc(f.Body.Nodes, isLarge) {
+		return nil, nil
+	}
+	for _, n := range liveNodes(f) {
+		if !isLarge(n) {
 			continue
 		}
+		p := s.dataProductOf(n)
 		m := dataMatrix{s.array(p.matrix), p.across}
 		if l := m.sparseLayout(cost(m.rows(), m.columns())); l != nil {
 			made[n] = p.emitter(w.sparseMatrix(m, l))

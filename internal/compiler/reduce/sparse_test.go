@@ -159,7 +159,7 @@ func TestLookupsFollowCosts(t *testing.T) {
 		t.Errorf("a wide normal regression reads an array of %d elements", largest)
 	}
 
-	// One factor has statistics for each level, whose index is no parameter of the model.
+	// A single factor gives statistics for each level. Its index is an added column, so By names none of the model's.
 	single := indicatorDesign{rows: 2000, levels: []int{200}}
 	if r, _ := reducedRegression(t, rng, single.matrix(rng), product, true); r == nil || len(r.Sums) != 1 || r.Sums[0].Groups < 200 || len(r.Sums[0].By) > 0 {
 		t.Error("a normal regression on one factor is not reduced by level")

@@ -60,6 +60,14 @@ func SlowXLA(t testing.TB) {
 	}
 }
 
+// Devices leaves a test to make test-devices.
+func Devices(t testing.TB) {
+	t.Helper()
+	if !Required("devices") {
+		t.Skip("skipped: make test-devices runs it")
+	}
+}
+
 // Required reports whether Variable names what.
 func Required(what string) bool {
 	names := strings.FieldsFunc(os.Getenv(Variable), func(r rune) bool { return r == ',' || r == ' ' })

@@ -52,15 +52,23 @@ func (b *builder) cutRows() (base *model.Reduced, cut *reduce.Cut, err error) {
 	if cut, err = b.base.Cut(""); err == nil || !bundle.HasLookups(b.base) || b.given.ShareRows != plan.Yes {
 		return b.base, cut, err
 	}
-	target, err := b.targetBundle()
-	if err != nil {
-		return nil, nil, err
-	}
-	if base, err = b.reduceRows(target); err != nil {
+	if base, err = b.dense(); err != nil {
 		return nil, nil, err
 	}
 	cut, err = base.Cut("")
 	return base, cut, err
+}
+
+// dense returns base with products of matrices instead of its lookups.
+func (b *builder) dense() (*model.Reduced, error) {
+	if !bundle.HasLookups(b.base) {
+		return b.base, nil
+	}
+	target, err := b.targetBundle()
+	if err != nil {
+		return nil, err
+	}
+	return b.reduceRows(target)
 }
 
 // expandRows replaces the rows by a Taylor expansion, or by a subsample.
@@ -110,10 +118,8 @@ func (b *builder) expandRows() error {
 // forShards returns base, unless none of its reductions pays when rows are summed in shards, each of which recomputes the
 // lookup table of distinct rows. Its matrices are dense, as the rows in a stored expansion are.
 func (b *builder) forShards() (base *model.Reduced, err error) {
-	if base = b.base; bundle.HasLookups(base) {
-		if base, err = b.reduceRows(b.Bundle); err != nil {
-			return nil, err
-		}
+	if base, err = b.dense(); err != nil {
+		return nil, err
 	}
 	if slices.ContainsFunc(base.Sums, func(s reduce.Sum) bool { return !s.Left || s.Kinds <= pass.ShardRows/16 }) {
 		return base, nil

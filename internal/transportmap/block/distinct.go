@@ -15,7 +15,8 @@ import (
 )
 
 // onDistinctRows returns a program like structure.Cut.Outer with its columns. It reads each distinct row once, if the run
-// does so for many rows, and has the run's lookups. Other sufficient statistics won't do: their rounding would blur the zeros of the Hessian.
+// does so for many rows, and has the run's lookups. Other sufficient statistics won't do: their
+// rounding would blur the zeros of the Hessian.
 func onDistinctRows(outer *tensor.Func, run *bundle.Reduced) (*tensor.Func, []dataset.Column, error) {
 	columns := run.Columns[:len(outer.In)-2]
 	isMerged := func(s reduce.Sum) bool { return s.Rows >= reduce.MinArrangedRows && s.Kinds > 0 && !s.Left }

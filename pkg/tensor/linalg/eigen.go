@@ -64,8 +64,7 @@ func eigenJVP(_, out, da []tensor.Value) []tensor.Value {
 func (method eigenMethod) apply(a tensor.Value) []tensor.Value {
 	values, vectors := a.At(0), eye(a, 1, 1)
 	if a.Dim(0) > 1 {
-		tiny := smallestNormal(a)
-		scale := powerOfTwoBelow(a.Abs().MaxOver().Clamp(tiny, 1/tiny)) // keeps squares in range
+		scale := safeScale(a)
 		values, vectors = method(a.Div(scale))
 		order := values.Argsort(0)
 		values = values.At(order).Mul(scale)
@@ -73,6 +72,12 @@ func (method eigenMethod) apply(a tensor.Value) []tensor.Value {
 	}
 	finite := a.IsFinite().All()
 	return []tensor.Value{tensor.Select(finite, values, math.NaN()), tensor.Select(finite, vectors, math.NaN())}
+}
+
+// safeScale returns for each matrix a power of two. Divided by that, its squares stay in range.
+func safeScale(a tensor.Value) tensor.Value {
+	tiny := smallestNormal(a)
+	return powerOfTwoBelow(a.Abs().MaxOver(-2, -1).Clamp(tiny, 1/tiny))
 }
 
 // withFixedSigns negates the columns in which a fixed weighted sum of the elements is negative.

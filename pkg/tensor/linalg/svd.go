@@ -23,8 +23,7 @@ func SVD(a tensor.Value) (u, values, v tensor.Value) {
 
 // singularParts returns the results of SVD for matrices that are not wide.
 func singularParts(a tensor.Value) []tensor.Value {
-	tiny := smallestNormal(a)
-	scale := powerOfTwoBelow(a.Abs().MaxOver(-2, -1).Clamp(tiny, 1/tiny)) // keeps squares in range
+	scale := safeScale(a)
 	a = a.Div(perMatrix(scale))
 
 	// The eigenvectors of aᵀa don't separate singular values below 10⁻⁸ times the largest. In their basis, however, the
