@@ -62,6 +62,8 @@ type Options struct {
 	Device *density.Device
 	// Threads is the most that may evaluate it at once. No result depends on it.
 	Threads int
+	// Progress, if not nil, gets the share of a block map's pilot that is done, if that passes at its first check.
+	Progress func(share float64)
 	// Accept, if not nil, may refuse a map that has passed its checks.
 	Accept func(*Result) error
 	// Afford, if not nil, may end the fit of a block map early if its steps are costly. Its argument has a first Map and Stiffness.

@@ -27,7 +27,11 @@ import (
 func (e *Explorer) AnalyseStructure() (err error) {
 	whole := e.Model.Whole(e.Bundle)
 	tall := e.Model.Rows != nil
+	var rotating []string
 	if d, err := e.Posterior(); err == nil { // otherwise the audit says why there is none
+		if rotating, err = e.rotatingSites(d.Run); err != nil {
+			return err
+		}
 		tall = d.Tall != nil
 		whole = d.Model
 		e.device = d.Device
@@ -42,6 +46,7 @@ func (e *Explorer) AnalyseStructure() (err error) {
 		}
 	}
 	e.facts.Structure = &plan.Structure{Tall: tall, Local: len(e.Structure.Local), Global: len(e.Structure.Global), Field: e.Structure.HasField()}
+	e.facts.Structure.Rotating = rotating
 	for _, element := range structure.Scales(&e.Bundle.Manifest) {
 		e.facts.Structure.Scales += len(e.Structure.GlobalIn(element, 1))
 	}

@@ -2,9 +2,12 @@ package explore
 
 import (
 	"errors"
+	"fmt"
+	"time"
 
 	"github.com/drey-sampler/drey/internal/posterior/audit"
 	"github.com/drey-sampler/drey/internal/posterior/marginal"
+	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
@@ -96,6 +99,8 @@ func (e *Explorer) attemptMap(starts pilotStarts) (*attempt, error) {
 			return err
 		}
 		if err = starts(&o, fit); err == nil {
+			o.Progress = e.showPilot()
+			defer pass.Relay(e.Given.Context, "")
 			_, made.Candidates, err = block.Fit(e.Given.Context, run, e.cut, o)
 		}
 		return err
@@ -115,6 +120,15 @@ func (e *Explorer) attemptMap(starts pilotStarts) (*attempt, error) {
 		fit.Outcome = plan.Refused
 	}
 	return made, nil
+}
+
+// showPilot returns Options.Progress for a pilot that begins now.
+func (e *Explorer) showPilot() func(share float64) {
+	began := time.Now()
+	return func(share float64) {
+		left := time.Duration(float64(time.Since(began)) * (1 - share) / share)
+		pass.Relay(e.Given.Context, fmt.Sprintf("pilot chains: %.0f %%, about %s left", 100*share, max(left.Round(time.Second), time.Second)))
+	}
 }
 
 // mapOptions returns the options of the present attempt. They record the map in made, if it passes its checks.

@@ -5,7 +5,6 @@ import (
 
 	"github.com/drey-sampler/drey/internal/posterior/marginal"
 	"github.com/drey-sampler/drey/internal/transportmap"
-	"github.com/drey-sampler/drey/internal/transportmap/block"
 )
 
 // This file lists the attempts to fit a transport map, and chooses among their results.
@@ -119,9 +118,7 @@ func (p *Plan) regressionPossible() bool {
 func (p *Plan) blockMapFirst() bool {
 	s := p.Facts.Structure
 	preferred := s.Correlations >= manyCorrelations || (p.MapChains() >= maxSeparateChains && !s.Tall)
-	return preferred && p.hasBlocks() && s.Effects <= manyEffects && !s.Field
+	return preferred && p.hasBlocks() && (s.Effects <= manyEffects || s.Correlations > mostCorrelations) && !s.Field
 }
 
-func (p *Plan) hasBlocks() bool {
-	return p.Facts.Structure.Effects > 0 && p.Facts.Dimension <= block.MaxElements
-}
+func (p *Plan) hasBlocks() bool { return p.Facts.Structure.Effects > 0 }

@@ -17,7 +17,7 @@ type Facts struct {
 	Gradient        workload.Estimate // its work in full, of which GradientSeconds are the Seconds
 	Loops           Loops
 
-	Rows                 int   // length of the longest array that a gradient reads
+	Rows                 int   // length of the longest array that a gradient reads, or the elements of one of units
 	DataBytes            int64 // that it reads from memory
 	OutOfCore            bool  // the rows do not fit in memory
 	SufficientStatistics bool  // they have replaced the longest rows
@@ -87,6 +87,8 @@ type Structure struct {
 	Correlations  int  // between the effects
 	DenseEffects  int  // the scaled effects among the global parameters, as those of a smooth
 	Field         bool // local parameters depend on their neighbours, as in a spatial field or a time series
+
+	Rotating []string // two sites that are identified only up to a common rotation; nil if there are none
 }
 
 // Audit is the outcome of the search for modes.

@@ -42,6 +42,11 @@ const (
 	// Higher: an item-response model of 2,400 effects, and a model of 6,000 correlated ones, took about three times as long.
 	manyEffects = 2000
 
+	// It still comes first beyond mostCorrelations, as with six correlated effects. Tuned.
+	// Lower: no case, apart from those of manyEffects.
+	// Higher: with 8 and with 12 effects for each respondent of a choice model, the regression map failed.
+	mostCorrelations = 10
+
 	// A block map is tried beside a map that needs more than poorMap gradients per effective draw. Tuned.
 	// No case on either side.
 	poorMap = 12

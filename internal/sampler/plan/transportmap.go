@@ -82,6 +82,9 @@ func (p *Plan) mapVerdict() error {
 	if n := f.Structure.Global; n > marginal.MaxGlobal && !p.hasBlocks() {
 		return fmt.Errorf("no transport map is tried, because %d parameters affect all others, and the limit is %d", n, marginal.MaxGlobal)
 	}
+	if sites := f.Structure.Rotating; sites != nil && p.auto() {
+		return fmt.Errorf("no transport map is tried, because %s are identified only up to a rotation", phrase.List(sites))
+	}
 	if p.auto() {
 		if !p.mapWorthTrying() {
 			return errors.New("NUTS ends sooner than the fit of a transport map would")

@@ -19,9 +19,6 @@ import (
 
 // This file fits and checks a block map.
 
-// MaxElements bounds the parameters of a block map. Measuring its Jacobian takes a time that is quadratic in them.
-const MaxElements = 20_000
-
 const (
 	// The pilot aims at pilotAcceptance or less, and by default a run at runAcceptance.
 	pilotAcceptance, runAcceptance = 0.85, 0.9
@@ -56,6 +53,20 @@ var schedule = []phase{
 	{draws: 6 * pilot.Width, rounds: 6, steps: 16, lowRank: true},
 }
 
+// The parts of a pilot take about as long as so many rounds. Estimates, for its progress alone.
+const startWork, remapWork, checkWork = 24, 6, 20
+
+// advance reports that some of that work is done. A second check exceeds the estimate, and stays just below the end.
+func (c *fitter) advance(work int) {
+	total := startWork + checkWork
+	for _, p := range schedule {
+		total += remapWork + p.rounds
+	}
+	if c.done += work; c.progress != nil {
+		c.progress(float64(min(c.done, total-1)) / float64(total))
+	}
+}
+
 var (
 	errDisagree = errors.New("the pilot chains did not agree")
 	errSeparate = fmt.Errorf("%w, and ended far apart", errDisagree)
@@ -83,6 +94,9 @@ func Fit(ctx context.Context, run *bundle.Reduced, cut *structure.Cut, o transpo
 	model, err := openCutModel(d, run, cut, vec.Random{Stream: rng.NewStream(o.Seed, 0, 3, rng.PurposeInit, 0)})
 	if err != nil {
 		return nil, nil, err
+	}
+	if model.isTooCoupled() {
+		return nil, nil, &transportmap.Refusal{Reason: errLargeBlock, Gradients: d.Count}
 	}
 	c := newFitter(model, run, o)
 	r, reason := c.tune()
@@ -128,6 +142,7 @@ func (c *fitter) tune() (*transportmap.Result, error) {
 	if !c.start() {
 		return nil, marginal.ErrNoMode
 	}
+	c.advance(startWork)
 	for i, p := range schedule {
 		if err := c.remap(p); err != nil {
 			return nil, err
@@ -241,6 +256,7 @@ func (c *fitter) mix(rounds int) (*pilot.Report, error) {
 		r := &pilot.Report{}
 		c.chains.Window = nil
 		c.chains.Sample(r, checkRounds)
+		c.advance(checkRounds)
 		if r.RHat() > separateRHat {
 			return nil, errSeparate
 		}

@@ -45,10 +45,12 @@ type fitter struct {
 	far       []audit.Candidate                // the latest farMasses
 	survey    *survey                          // nil unless it has ended the pilot
 	afford    func(*transportmap.Result) error // Options.Afford
+	progress  func(share float64)              // Options.Progress
+	done      int                              // of pilotWork
 }
 
 func newFitter(model *cutModel, run *bundle.Reduced, o transportmap.Options) *fitter {
-	c := &fitter{cutModel: model, run: run, afford: o.Afford, inModes: o.InModes, thorough: o.Thorough}
+	c := &fitter{cutModel: model, run: run, afford: o.Afford, progress: o.Progress, inModes: o.InModes, thorough: o.Thorough}
 	for _, position := range o.Starts {
 		c.given = append(c.given, model.polar.fromModel(slices.Clone(position)))
 	}
@@ -113,6 +115,7 @@ func (c *fitter) adapt(p phase) {
 	c.chains.MaxSteps = p.steps
 	for r := 1; r <= p.rounds && c.Err == nil; r++ {
 		c.chains.Adapt(1 / math.Sqrt(float64(max(1, r-metricRounds))))
+		c.advance(1)
 		if r%metricRounds == 0 {
 			c.setMetric(c.metric.refit(c.Pool, c.typical(2*len(c.chains.Window)/3), false, p.lowRank && r == p.rounds))
 		}
@@ -159,6 +162,7 @@ func (c *fitter) remap(p phase) error {
 		}
 	}
 	c.skews = skews
+	c.advance(remapWork)
 	c.chains.Window = slices.DeleteFunc(c.moved(states), func(s pilot.State) bool { return !s.IsFinite() })
 	moved := c.moved(c.chains.States)
 	if len(c.chains.Window) < 2 || slices.ContainsFunc(moved, func(s pilot.State) bool { return !numeric.IsFinite(s.Value) }) {
@@ -224,7 +228,7 @@ func (c *fitter) load(fit *quadratic) error {
 		}
 		position, logDet, polar := fit.traceToModel(env, v)
 		return position, func(logDensity, gradient tensor.Value) []tensor.Value {
-			return []tensor.Value{logDensity.Add(logDet), marginal.PullBack(forward, v, gradient), polar}
+			return []tensor.Value{logDensity.Add(logDet), c.pullBack(forward, v, gradient), polar}
 		}
 	})
 	columns := slices.Concat(c.run.Columns, arrays)
@@ -255,7 +259,7 @@ func (c *fitter) trace(chains int) (*transportmap.Map, error) {
 		position, logDet := forward(env, args[0])
 		return []tensor.Value{position, logDet}
 	}, func(env bundle.Env, args []tensor.Value) []tensor.Value {
-		return []tensor.Value{marginal.PullBack(func(q tensor.Value) (_, _ tensor.Value) { return forward(env, q) }, args[0], args[1])}
+		return []tensor.Value{c.pullBack(func(q tensor.Value) (_, _ tensor.Value) { return forward(env, q) }, args[0], args[1])}
 	})
 }
 

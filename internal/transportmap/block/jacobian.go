@@ -33,7 +33,7 @@ type jacobian struct {
 const sameFactor = 1e-9
 
 // measureJacobian finds the pattern from the effects at two values of θ.
-func (b *cutModel) measureJacobian(at, other []float64) *jacobian {
+func (b *cutModel) measureJacobian(at, other []float64) (*jacobian, error) {
 	type measured struct {
 		column, index int
 		ratio         float64
@@ -44,22 +44,21 @@ func (b *cutModel) measureJacobian(at, other []float64) *jacobian {
 	for i, o := range offsets {
 		j.hasOffset, j.shifts = append(j.hasOffset, o != 0), append(j.shifts, o != otherOffsets[i])
 	}
+	colours, err := b.colourColumns(at, offsets)
+	if err != nil {
+		return nil, err
+	}
 	var varying []measured
-	// An effect depends on one site, so all sites are probed at once.
-	for i, effects := range marginal.Parallel(b, b.cut.Sites[0].Size, func(b *cutModel, i int) [2][]float64 {
-		source := make([]float64, len(at))
-		for _, s := range b.cut.Sites {
-			if i < s.Size {
-				source[s.Offset+i] = 1
-			}
-		}
+	for i, effects := range marginal.Parallel(b, colours.count, func(b *cutModel, i int) [2][]float64 {
+		source := b.sourceOf(i, colours.count, func(int) float64 { return 1 })
 		return [2][]float64{b.effects(at, source), b.effects(other, source)}
 	}) {
 		first, second := effects[0], effects[1]
 		for _, e := range b.cut.Effects {
 			site := b.cut.Sites[e.Site]
 			for row := e.From; row < e.To && i < site.Size; row++ {
-				if value, column := first[row]-offsets[row], site.Offset+i; value != 0 && numeric.IsFinite(value) {
+				if value := first[row] - offsets[row]; value != 0 && numeric.IsFinite(value) {
+					column := site.Offset + colours.element(i, row)
 					if ratio := (second[row] - otherOffsets[row]) / value; math.Abs(ratio-1) > sameFactor {
 						varying = append(varying, measured{column, len(j.columns[column]), ratio})
 					}
@@ -76,7 +75,7 @@ func (b *cutModel) measureJacobian(at, other []float64) *jacobian {
 		j.columns[m.column][m.index].factor = int32(len(j.factorRow) - 1)
 	}
 	j.chooseProbes(len(offsets))
-	return j
+	return j, nil
 }
 
 // chooseProbes covers the factors greedily by columns without a common row, and makes the scales relative to the factors.

@@ -26,8 +26,8 @@ const (
 	maxUnrolled, maxDenseBlock, maxEarlier = 16, structure.MaxDenseEffects, 2500
 	// Sites of up to smallSite elements join the dense block while that has at most cheapDense.
 	smallSite, cheapDense = 24, 96
-	// maxCross bounds the matrix that couples the last stage to the others.
-	maxCross = 8 << 20
+	// maxCross bounds the matrix that couples the last stage to the others, if it has more than fewEarlier columns.
+	maxCross, fewEarlier = 8 << 20, 256
 )
 
 var errLargeBlock = errors.New("too many effects are coupled")
@@ -77,8 +77,9 @@ func (b *cutModel) arrange(at *probePoint) error {
 			return transportmap.ErrConditional
 		}
 		size, splits := s.size(), s.blocks() > 1 && len(s.columns) <= maxUnrolled
-		if s.independent = splits && b.separate(at, s.rows); s.independent {
-			b.colours = append(b.colours, s.columns...)
+		s.independent = splits && b.separate(at, s.rows)
+		if splits && !s.independent && denseSize+size > maxDenseBlock {
+			s = b.joinUnits(at, s)
 		}
 		switch {
 		case size <= smallSite && denseSize+size <= cheapDense:
@@ -156,6 +157,31 @@ func (b *cutModel) unitsOf(site int) *blockStage {
 		}
 	}
 	return &blockStage{columns: transpose(columns), rows: transpose(rows)}
+}
+
+// joinUnits returns the smallest independent blocks that each join those of a unit, such as the channels of a region. A unit's
+// blocks are consecutive or evenly spaced, as along either axis of a matrix. If there are none, it returns s.
+func (b *cutModel) joinUnits(at *probePoint, s *blockStage) *blockStage {
+	for each := 2; each*len(s.columns) <= maxUnrolled && each < s.blocks(); each++ {
+		if s.blocks()%each != 0 {
+			continue
+		}
+		consecutive := func(byBlock []int32) [][]int32 { return transpose(slices.Collect(slices.Chunk(byBlock, each))) }
+		spaced := func(byBlock []int32) [][]int32 { return slices.Collect(slices.Chunk(byBlock, s.blocks()/each)) }
+		for _, split := range []func([]int32) [][]int32{consecutive, spaced} {
+			joined := &blockStage{independent: true}
+			for _, column := range s.columns {
+				joined.columns = append(joined.columns, split(column)...)
+			}
+			for _, row := range s.rows {
+				joined.rows = append(joined.rows, split(row)...)
+			}
+			if b.separate(at, joined.rows) {
+				return joined
+			}
+		}
+	}
+	return s
 }
 
 // hasOneScale reports whether a site has two effects, each a fixed affine function of it times one factor.

@@ -2,10 +2,12 @@ package block
 
 import (
 	"cmp"
+	"errors"
 	"math"
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/numeric/vec"
 	"github.com/drey-sampler/drey/internal/posterior/marginal"
 	"github.com/drey-sampler/drey/internal/posterior/structure"
@@ -26,12 +28,11 @@ type cutModel struct {
 	inner                *tensor.Func
 	innerCall, outerCall *compiled.Session
 
-	globals     []int32   // the indices in the position of θ
-	transformed []bool    // for each of them, as in marginal.Problem
-	effectOf    []int     // for each element of the vector of effects, its array in the cut
-	solitary    []bool    // for each such array: no term of the outer density has an element of it and any other, as in a prior
-	colours     [][]int32 // sets of elements of x, by their indices in the position, that share no term of the density
-	quadratic   bool      // the outer density is quadratic in the effects
+	globals     []int32 // the indices in the position of θ
+	transformed []bool  // for each of them, as in marginal.Problem
+	effectOf    []int   // for each element of the vector of effects, its array in the cut
+	solitary    []bool  // for each such array: no term of the outer density has an element of it and any other, as in a prior
+	quadratic   bool    // the outer density is quadratic in the effects
 
 	stages []*blockStage
 	direct []int32 // the indices in θ of the first slots
@@ -119,9 +120,11 @@ func (b *cutModel) probePoints(positions [][]float64) []*probePoint {
 }
 
 // analyse sets the structure, from at least two points.
-func (b *cutModel) analyse(points []*probePoint) error {
+func (b *cutModel) analyse(points []*probePoint) (err error) {
 	at := points[0]
-	b.jacobian = b.measureJacobian(at.position, vec.Plus(at.position, 0.1, b.Normals(len(at.position))))
+	if b.jacobian, err = b.measureJacobian(at.position, vec.Plus(at.position, 0.1, b.Normals(len(at.position)))); err != nil {
+		return err
+	}
 	if err := b.arrange(at); err != nil {
 		return err
 	}
@@ -142,10 +145,23 @@ func (b *cutModel) analyse(points []*probePoint) error {
 			b.last = len(b.direct) + len(b.effect)
 		}
 	}
-	if b.last > maxEarlier || b.last*len(b.effect) > maxCross {
+	if b.last > maxEarlier || (b.last > fewEarlier && b.last*len(b.effect) > maxCross) {
 		return errLargeBlock
 	}
 	return b.Err
+}
+
+// isTooCoupled reports whether analyse refuses a large model at random points. That takes dozens of gradients, and reaching
+// the posterior thousands.
+func (b *cutModel) isTooCoupled() bool {
+	dimension := b.inner.In[0].Shape[0]
+	if dimension <= maxEarlier {
+		return false
+	}
+	trial := *b
+	trial.Random = vec.Random{Stream: b.Fold(2)}
+	points := trial.probePoints([][]float64{vec.Scale(trial.Normals(dimension), 0.1), vec.Scale(trial.Normals(dimension), 0.1)})
+	return numeric.IsFinite(numeric.Sum(points[0].gradient)) && errors.Is(trial.analyse(points), errLargeBlock)
 }
 
 // classify sets direct and the classes: a row of many blocks, or else an array of effects, whose gradient a scale changes.

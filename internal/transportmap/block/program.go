@@ -8,6 +8,7 @@ import (
 	"github.com/drey-sampler/drey/internal/compiler/simplify"
 	"github.com/drey-sampler/drey/internal/compiler/vmap"
 	"github.com/drey-sampler/drey/internal/numeric/vec"
+	"github.com/drey-sampler/drey/internal/posterior/marginal"
 	"github.com/drey-sampler/drey/internal/transportmap"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
@@ -127,6 +128,27 @@ func (q *quadratic) traceToModel(env bundle.Env, v tensor.Value) (position, logD
 	polar, logDet = q.traceMap(env, v, false)
 	position, more := q.polar.toModel(polar)
 	return position, logDet.Add(more), polar
+}
+
+// From costlyFactors on, the blocks' intermediate results exceed the cache. It counts the cube of each block's order. Tuned.
+// Lower: with 300 blocks of order 12, a step was no quicker if they were computed again.
+// Higher: with 750, it took twice as long if they were kept.
+const costlyFactors = 1 << 20
+
+// pullBack is marginal.PullBack for a function of the map. The compiler would keep its intermediate results while the model
+// computes its gradient. Large ones are computed again instead, from a copy of v that waits for that gradient.
+func (b *cutModel) pullBack(forward func(tensor.Value) (position, logDet tensor.Value), v, gradient tensor.Value) tensor.Value {
+	work := 0
+	for _, s := range b.stages {
+		if n := len(s.columns); s.form == manyBlocks {
+			work += n * n * s.size()
+		}
+	}
+	if work >= costlyFactors {
+		first := gradient.At(0)
+		v = tensor.Select(first.Eq(first), v, math.NaN())
+	}
+	return marginal.PullBack(forward, v, gradient)
 }
 
 // maxInlinedProbes is the number of probes beyond which they are vectorised, as for a Gaussian process.
