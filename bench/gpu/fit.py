@@ -20,7 +20,8 @@ from bench.tall import simulate
 
 TABLE = "mixed"  # a formula on Parquet files, which only drey fits
 TABLE_ROWS = 10_000_000
-MAIN_MODELS = ("tennis", "crossed", "logistic", "irt", "conjoint", "gp")
+MAIN_MODELS = ("tennis", "crossed", "logistic", "irt", "gp", "conjoint")
+UNIT_MODELS = ("irt_2pl", "gene_counts", "conjoint_mnl", "dynamic_skill", "matrix_factorisation", "geo_mmm")
 OTHER_MODELS = ("schools", "sparse", "volatility", "hmm", "wide")
 
 # drey's tools, with their flags besides the engine.
@@ -134,7 +135,7 @@ def prepare_peer(fit: Fit, best: dict[tuple[str, int], float], task: Task) -> Me
 def rounds(seeds: int) -> Iterator[Sequence[Fit]]:
     """Yields the fits that are prepared together, the most important first."""
     tools = [*DREY_TOOLS, *PEER_TOOLS]
-    for models in ((TABLE, *MAIN_MODELS), OTHER_MODELS):
+    for models in ((TABLE, *MAIN_MODELS), UNIT_MODELS, OTHER_MODELS):
         for tool in tools:
             fitted = [model for model in models if tool in DREY_TOOLS or model != TABLE]
             for seed in range(1, seeds + 1):

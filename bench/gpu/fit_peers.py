@@ -16,7 +16,7 @@ from typing import Any
 import jax
 import numpy as np
 import numpyro
-from bench.gpu import models
+from bench.gpu import models, runs
 from bench.runner import diagnostics
 from bench.runner.records import converged
 from numpyro.infer import NUTS
@@ -116,7 +116,7 @@ def main(library: str, name: str, file: str, text: str) -> None:
         progress["divergences"] += int(diverging.sum())
         print(json.dumps(progress), flush=True)
         by_chain = {site: np.swapaxes(values, 0, 1) for site, values in sites.items()}
-        monitored.append(diagnostics.select(diagnostics.varying(by_chain)))
+        monitored.append(runs.select(by_chain))
         draws = np.concatenate(monitored, axis=1)
         if progress["draws"] >= CHECK_GROWTH * checked:
             checked = progress["draws"]

@@ -5,47 +5,20 @@ of levels. The data depend only on the name and the size, so every process that 
 """
 
 import argparse
-from collections.abc import Callable
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import Any
 
 import jax
 import jax.numpy as jnp
 import numpy as np
 import numpyro
 import numpyro.distributions as dist
+from bench.gpu import unit_models
+from bench.gpu.model_parts import Model, bernoulli, effects, observe, scaled, vector
 from numpy.random import Generator
 from numpyro import sample
 
 DATA_SEED = 1
-LEAST_COUNT = 4  # of rows or levels, at any size
-
-
-class Model(NamedTuple):
-    function: Callable[..., None]
-    data: dict[str, Any]  # its keyword arguments
-
-
-def scaled(size: float, count: int) -> int:
-    return max(LEAST_COUNT, round(size * count))
-
-
-def bernoulli(rng: Generator, logits: Any) -> Any:
-    return (rng.logistic(size=logits.shape) < logits).astype(np.int32)
-
-
-def vector(name: str, length: int, scale: float = 1.0) -> Any:
-    return sample(name, dist.Normal(0, scale).expand([length]).to_event(1))
-
-
-def effects(name: str, levels: int) -> Any:
-    """Samples non-centred normal effects with an unknown scale."""
-    return sample("sd_" + name, dist.HalfNormal(1)) * vector("z_" + name, levels)
-
-
-def observe(distribution: Any, y: Any) -> None:
-    with numpyro.plate("rows", y.shape[0]):
-        sample("y", distribution, obs=y)
 
 
 def schools(rng: Generator, size: float) -> Model:
@@ -225,7 +198,7 @@ def hmm(rng: Generator, size: float) -> Model:
 MODELS = {
     builder.__name__: builder
     for builder in (schools, sparse, logistic, wide, tennis, crossed, irt, conjoint, gp, volatility, network, hmm)
-}
+} | {builder.__name__: builder for builder in unit_models.BUILDERS}
 
 
 def build(name: str, size: float = 1.0) -> Model:

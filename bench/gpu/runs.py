@@ -59,4 +59,10 @@ def sites(task: Task, run: object, *flags: str) -> dict[str, Array]:
 
 def monitored(task: Task, run: Path) -> Array:
     """Returns the draws [chain, draw, parameter] of the parameters that the runner's suites also diagnose."""
-    return diagnostics.select(diagnostics.varying(sites(task, run)))
+    return select(sites(task, run))
+
+
+def select(draws: dict[str, Array]) -> Array:
+    """Returns those parameters of some sites. A model marks the sites that can't converge by their names."""
+    identified = {name: x for name, x in draws.items() if not name.startswith("unidentified_")}
+    return diagnostics.select(diagnostics.varying(identified))

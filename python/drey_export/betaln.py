@@ -39,7 +39,10 @@ def betaln(a: Any, b: Any) -> Any:
     large = (q >= LARGE) & (p > 0)
     x, y = jnp.where(large, p, 1), jnp.where(large, q, LARGE)  # so that the unused branch has a finite gradient
     series = remainder(y) - remainder(x + y) + x - x * jnp.log(x + y) - (y - 0.5) * jnp.log1p(x / y)
-    return jax.lax.lgamma(p) + jnp.where(large, series, jax.lax.lgamma(q) - jax.lax.lgamma(p + q))
+    # Of a and b, one is usually data, and the other shared by many rows. Only their sum then needs log Γ in each row.
+    of_a, of_b = jax.lax.lgamma(a), jax.lax.lgamma(b)
+    of_p, of_q = jnp.where(a <= b, of_a, of_b), jnp.where(a <= b, of_b, of_a)
+    return of_p + jnp.where(large, series, of_q - jax.lax.lgamma(a + b))
 
 
 def remainder(x: Any) -> Any:

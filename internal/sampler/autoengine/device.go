@@ -24,9 +24,9 @@ import (
 )
 
 const (
-	// startSeconds are those of opening a device and compiling the chains. Measured on an H200: 1.3, and 1 to 1.7
-	// (bench/gpu/records/fit.jsonl).
-	startSeconds = 3
+	// startSeconds are those of opening a device and compiling the chains. Measured on an H200: 1.3, and 1.4 to 3.2 for
+	// up to a million rows (bench/gpu/records/fit.jsonl).
+	startSeconds = 4
 	// Before the rows have been arranged, idle cores are expected to help with a gradient of dividedRows, or with a loop over subjects.
 	dividedRows = 10_000
 )

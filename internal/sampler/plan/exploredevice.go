@@ -15,8 +15,8 @@ const (
 	gradientsPerParameter = 300
 	// The host evaluates about hostWidth of them at a time. The number of its cores must not count, since the choice changes the draws.
 	hostWidth = 4
-	// Products and large factorisations take it productShare of their bound, and a byte beyond its caches hostByteSeconds.
-	productShare, hostByteSeconds = 0.02, 1e-10
+	// A byte beyond its caches takes it hostByteSeconds.
+	hostByteSeconds = 1e-10
 	// densityCompileSeconds are those of one program with a gradient, and transferByteSeconds of a byte to or from a device.
 	densityCompileSeconds, transferByteSeconds = 4, 1e-10
 )
@@ -56,9 +56,7 @@ func ExploresOnDevice(given Config, f Facts, gradient workload.Estimate, costs e
 	}
 	batch := DeviceBatch{Lanes: lanes, Seconds: call(lanes)}
 
-	products := gradient.Products + gradient.Algebra
-	arithmetic := float64(boundShare*(gradient.Seconds-products)) + float64(productShare*products)
-	onHost := float64(max(arithmetic, hostByteSeconds*(gradient.Bytes+gradient.SharedBytes)) / hostWidth)
+	onHost := float64(max(engines.CoreCosts.Seconds(gradient, 1), hostByteSeconds*(gradient.Bytes+gradient.SharedBytes)) / hostWidth)
 	onDevice := batch.Seconds / float64(min(lanes, hostWidth))
 	gradients := float64(min(gradientsPerParameter*f.Dimension, hostGradients))
 	return batch, gradients*(onHost-onDevice) > densityCompileSeconds

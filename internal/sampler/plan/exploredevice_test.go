@@ -12,6 +12,8 @@ func TestExploresOnDevice(t *testing.T) {
 	process := workload.Estimate{Seconds: 57, Products: 56, Algebra: 0.4, Kernels: 1383, Bytes: 490e6}
 	smallProcess := workload.Estimate{Seconds: 0.009, Algebra: 0.008, Kernels: 80, Bytes: 1e6}
 	conjoint := workload.Estimate{Seconds: 0.035, Products: 0.0095, Kernels: 39, Bytes: 11e6, SharedBytes: 28e6}
+	// On an H200, the stages of tennis took four times as long as on the host.
+	tennis := workload.Estimate{Seconds: 0.045, Kernels: 12, Bytes: 5e6, SharedBytes: 3e6}
 	radon := workload.Estimate{Seconds: 2e-5, Kernels: 10, Bytes: 20e3, SharedBytes: 20e3}
 	solver := process
 	solver.Iteration = 1e-6
@@ -23,6 +25,7 @@ func TestExploresOnDevice(t *testing.T) {
 	}{
 		"a large process":        {process, 3, nil, true},
 		"conjoint":               {conjoint, 36_090, nil, true},
+		"tennis":                 {tennis, 4801, nil, false},
 		"a small process":        {smallProcess, 3, nil, false},
 		"radon":                  {radon, 90, nil, false},
 		"a loop without a bound": {solver, 3, nil, false},
