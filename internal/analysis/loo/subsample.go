@@ -41,12 +41,16 @@ type Subsample struct {
 
 // Subsampled estimates PSIS-LOO and WAIC for an observed site from at most size rows. m is the model that made d.
 func Subsampled(ctx context.Context, m modeldata.Model, d results.Draws, site string, size int) (*Estimate, error) {
-	if err := IndependentRows(m, d.Run()); err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrNoSubsample, err)
+	obstacle := IndependentRows(m, d.Run())
+	if obstacle != nil && (!m.File.Whole || m.Rows != nil) {
+		return nil, fmt.Errorf("%w: %w", ErrNoSubsample, obstacle)
 	}
 	whole, err := FromModel(m, d.Run())
 	if err != nil {
 		return nil, err
+	}
+	if obstacle != nil {
+		return whole.subsampleElements(ctx, d, site, size)
 	}
 	pass, err := newPlugIn(whole, m, d, site, size)
 	if err != nil {
@@ -63,16 +67,21 @@ func Subsampled(ctx context.Context, m modeldata.Model, d results.Draws, site st
 	if err != nil {
 		return nil, err
 	}
+	return pass.estimate(ctx, source, d, site)
+}
+
+// estimate completes Subsampled after the pass, given the likelihood of its subsample.
+func (p *plugIn) estimate(ctx context.Context, source *Source, d results.Draws, site string) (*Estimate, error) {
 	source.masked = false // a log density of 0 adds nothing, and both passes must count the same observations
 	e, err := source.Estimate(ctx, d, site)
 	if err != nil {
 		return nil, err
 	}
-	a := pass.approximate
-	e.Subsample = &Subsample{Size: len(pass.rows), Observations: a.count, SE: a.extrapolate(&e.LOO), approximate: a}
+	a := p.approximate
+	e.Subsample = &Subsample{Size: len(p.rows), Observations: a.count, SE: a.extrapolate(&e.LOO), approximate: a}
 	a.extrapolate(&e.WAIC)
-	labels := make([]string, len(pass.rows))
-	for i, row := range pass.rows {
+	labels := make([]string, len(p.rows))
+	for i, row := range p.rows {
 		labels[i] = strconv.Itoa(row)
 	}
 	e.Site.Dims, e.Site.Coords = []string{"row"}, map[string][]string{"row": labels}
@@ -114,10 +123,14 @@ func newPlugIn(whole *Source, m modeldata.Model, d results.Draws, site string, s
 	if err := program.PutFloats(0, mean); err != nil {
 		return nil, errors.Join(err, program.Close())
 	}
-	return &plugIn{
-		program: program, rows: modeldata.RandomRows(m.Columns[0].Shape[0], size),
-		signs: rng.NewStream(0, 0, 0, rng.PurposePredictive, 0), approximate: newApproximation(),
-	}, nil
+	p := startPlugIn(modeldata.RandomRows(m.Columns[0].Shape[0], size))
+	p.program = program
+	return p, nil
+}
+
+// startPlugIn returns a pass without a program, given the rows of the subsample in ascending order.
+func startPlugIn(rows []int) *plugIn {
+	return &plugIn{rows: rows, signs: rng.NewStream(0, 0, 0, rng.PurposePredictive, 0), approximate: newApproximation()}
 }
 
 // add evaluates the next shard.
@@ -135,7 +148,13 @@ func (p *plugIn) add(x *shards.Shard) error {
 		return err
 	}
 	out := p.program.Results()
-	densities, counts, a := out[0].Float64s()[:x.Rows], out[1].Bits, p.approximate
+	p.record(x.First, out[0].Float64s()[:x.Rows], out[1].Bits)
+	return nil
+}
+
+// record takes the log densities and the mask of the next rows.
+func (p *plugIn) record(first int, densities []float64, counts []uint64) {
+	a := p.approximate
 	for i, density := range densities {
 		if math.IsNaN(density) || math.IsInf(density, 0) {
 			densities[i] = 0 // the mean need not be in the support; any approximation leaves the estimator unbiased
@@ -144,14 +163,13 @@ func (p *plugIn) add(x *shards.Shard) error {
 			a.add(densities[i], float64(p.signs.Uint32()&2)-1)
 		}
 	}
-	from, _ := slices.BinarySearch(p.rows, x.First)
-	to, _ := slices.BinarySearch(p.rows, x.First+x.Rows)
+	from, _ := slices.BinarySearch(p.rows, first)
+	to, _ := slices.BinarySearch(p.rows, first+len(densities))
 	for _, row := range p.rows[from:to] {
-		if counts[row-x.First] != 0 {
-			a.sampled = append(a.sampled, densities[row-x.First])
+		if counts[row-first] != 0 {
+			a.sampled = append(a.sampled, densities[row-first])
 		}
 	}
-	return nil
 }
 
 // posteriorMean returns the means of the latent sites, on constrained space, as the program takes them.

@@ -76,8 +76,8 @@ type rowNode struct {
 // An array with parameters for each unit, such as genes × samples, is cut as the long table of its elements.
 func CutRows(f *tensor.Func, data func(param int) *tensor.Array, rows int) (*Cut, error) {
 	c, err := newCut(f, data, rows)
-	if o, ok := errors.AsType[*Obstacle](err); ok && rows == 0 {
-		if long, failure := cutElements(f, data, o.Rows); failure == nil {
+	if o, ok := errors.AsType[*Obstacle](err); ok {
+		if long, failure := cutElements(f, data, rows, o.Rows); failure == nil {
 			c, err = long, nil
 		}
 	}
@@ -87,12 +87,16 @@ func CutRows(f *tensor.Func, data func(param int) *tensor.Array, rows int) (*Cut
 	return c.programs()
 }
 
-// cutElements is newCut for the elements of the arrays with so many units, which read the data.
-func cutElements(f *tensor.Func, data func(param int) *tensor.Array, units int) (*cut, error) {
+// cutElements is newCut for the elements of the arrays that read the data. They have so many rows in all, or else so many units.
+func cutElements(f *tensor.Func, data func(param int) *tensor.Array, rows, units int) (*cut, error) {
 	c, sums, longest := &cut{source: newSource(f, data)}, map[*tensor.Node]bool{}, 0
 	for _, n := range f.Body.Nodes {
-		if c.isRowSum(n) && n.In[0].Dim(0) == units && n.In[0].Size() > units && c.touches(n.In[0], units, map[*tensor.Node]bool{}) {
-			sums[n], longest = true, max(longest, n.In[0].Size())
+		if !c.isRowSum(n) || n.In[0].Size() == n.In[0].Dim(0) {
+			continue
+		}
+		x := n.In[0]
+		if (x.Size() == rows || (rows == 0 && x.Dim(0) == units)) && c.touches(x, x.Dim(0), map[*tensor.Node]bool{}) {
+			sums[n], longest = true, max(longest, x.Size())
 		}
 	}
 	if longest == 0 {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/posterior/marginal"
 	"github.com/drey-sampler/drey/internal/transportmap"
+	"github.com/drey-sampler/drey/internal/transportmap/block"
 )
 
 // This file lists the attempts to fit a transport map, and chooses among their results.
@@ -121,4 +122,7 @@ func (p *Plan) blockMapFirst() bool {
 	return preferred && p.hasBlocks() && (s.Effects <= manyEffects || s.Correlations > mostCorrelations) && !s.Field
 }
 
-func (p *Plan) hasBlocks() bool { return p.Facts.Structure.Effects > 0 }
+func (p *Plan) hasBlocks() bool {
+	effects := p.Facts.Structure.Effects
+	return effects > 0 && p.Facts.Dimension-effects <= block.MaxGlobal
+}

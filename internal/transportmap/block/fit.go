@@ -19,6 +19,9 @@ import (
 
 // This file fits and checks a block map.
 
+// MaxGlobal bounds the elements of θ, each of which takes gradients in every fit. A resource bound.
+const MaxGlobal = 20_000
+
 const (
 	// The pilot aims at pilotAcceptance or less, and by default a run at runAcceptance.
 	pilotAcceptance, runAcceptance = 0.85, 0.9

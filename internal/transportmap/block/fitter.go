@@ -46,7 +46,7 @@ type fitter struct {
 	survey    *survey                          // nil unless it has ended the pilot
 	afford    func(*transportmap.Result) error // Options.Afford
 	progress  func(share float64)              // Options.Progress
-	done      int                              // of pilotWork
+	done      int                              // the work so far: see advance
 }
 
 func newFitter(model *cutModel, run *bundle.Reduced, o transportmap.Options) *fitter {

@@ -151,8 +151,8 @@ func (b *cutModel) analyse(points []*probePoint) (err error) {
 	return b.Err
 }
 
-// isTooCoupled reports whether analyse refuses a large model at random points. That takes dozens of gradients, and reaching
-// the posterior thousands.
+// isTooCoupled reports whether analyse refuses a large model at random points. That takes about a gradient for each element
+// of θ, and reaching the posterior thousands.
 func (b *cutModel) isTooCoupled() bool {
 	dimension := b.inner.In[0].Shape[0]
 	if dimension <= maxEarlier {

@@ -74,22 +74,25 @@ class PyMC(Origin):
             new = [rv.name for rv in self._model.free_RVs if shapes[rv.name] != drawn["posterior"].arrays[rv.name].shape[2:]]
             if new and not new_groups:
                 raise InputError(f"{', '.join(new)}: {WITHOUT_VALUES}")
-            self._check_indices(drawn, new, given)
-            return self._predicted(drawn, seed, new, labels)
+            return self._predicted(drawn, seed, new, labels, numbers=self._check_indices(drawn, new, given))
 
-    def _check_indices(self, drawn: Groups, new: list[str], given: Mapping[str, npt.NDArray[Any]]) -> None:
-        """Refuses data with an index out of range, by predicting one draw with NumPy: PyTensor's Numba code doesn't check all."""
+    def _check_indices(self, drawn: Groups, new: list[str], given: Mapping[str, npt.NDArray[Any]]) -> int:
+        """Refuses data with an index out of range, by predicting one draw with NumPy: PyTensor's Numba code doesn't check all.
+
+        Returns the numbers in that draw, or 0 if it failed otherwise.
+        """
         from drey_export.indices import BadIndex, element_with
         from drey_export.pymc import line_of_index
 
         try:
-            self._predicted(drawn, 0, new, trial=True)
+            return sum(x.size for x in self._predicted(drawn, 0, new, trial=True).arrays.values())
         except InputError as e:  # any other error is left to the prediction itself
             if found := re.search(r"index (-?\d+) is out of bounds for axis \d+ with size (\d+)", str(e)):
                 index, size = map(int, found.groups())
                 integers = {name: x for name, x in given.items() if x.dtype.kind in "iu"}
                 bad = BadIndex(index, size, element_with(index, integers), line_of_index(self._model, index))
                 raise InputError(f"data: {bad}: predict only for groups that the model has") from None
+            return 0
 
     def write_for_calibration(self, path: str, name: str) -> bool:
         """Exports the model again, with the data of the run."""
@@ -102,7 +105,7 @@ class PyMC(Origin):
     def predictive(self, drawn: Groups, seed: int) -> tuple[Group, Group]:
         """Returns deterministic values and observations for the run's own data, for each draw of the posterior one."""
         with self._having({}, {}):
-            return self._predicted(drawn, seed).divided(rv.name for rv in self._model.observed_RVs)
+            return self._predicted(drawn, seed, numbers=self._check_indices(drawn, [], {})).divided(rv.name for rv in self._model.observed_RVs)
 
     def prior(self, shape: tuple[int, int], seed: int) -> tuple[Group, Group]:
         """Returns so many chains × draws from the prior: of what was not observed, and of what was."""
@@ -114,7 +117,8 @@ class PyMC(Origin):
             return drawn.divided(rv.name for rv in self._model.observed_RVs)
 
     def _predicted(
-        self, drawn: Groups, seed: int, without: list[str] | None = None, labels: Mapping[str, Any] | None = None, trial: bool = False
+        self, drawn: Groups, seed: int, without: list[str] | None = None, labels: Mapping[str, Any] | None = None, trial: bool = False,
+        numbers: int = 0,
     ) -> Group:
         """Returns what the model makes of the draws, but for those of some sites, which it draws anew. A trial runs the first draw in NumPy."""
         import pymc as pm
@@ -135,11 +139,7 @@ class PyMC(Origin):
             with _said("predict from these data", _SHAPES):
                 return self._group(pm.sample_posterior_predictive(trace, model, var_names=wanted, **options), labels)
 
-        if trial:
-            return block(drawn["posterior"], seed)
-        lengths = [len(x) for v in model.data_vars if hasattr(v, "get_value") and (x := v.get_value(borrow=True)).ndim]
-        rows = max([*lengths, *(x.size for x in drawn["observed_data"].arrays.values())], default=0)
-        return in_blocks(drawn, rows * len(wanted), seed, block)
+        return in_blocks(drawn, numbers, seed, block)
 
     def _group(self, arrays: Mapping[str, npt.NDArray[Any]], labels: Mapping[str, Any] | None = None) -> Group:
         """Returns draws with the dimensions that the model names, and the labels that it, or else somebody, gives these."""

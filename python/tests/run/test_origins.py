@@ -72,6 +72,18 @@ def test_predictions_in_blocks(which, request, monkeypatch):
     noise = y - post["level"][..., GROUP] - post["slope"][..., None] * wide["x"]
     assert noise.std() == pytest.approx(0.3, rel=0.02)
     assert abs(np.corrcoef(noise[:, :110].ravel(), noise[:, 110:220].ravel())[0, 1]) < 0.05
+    assert post.predict(NEW)["y"].flags.writeable  # the new rows decide, and not the fitted ones
+
+
+@pytest.mark.parametrize("which", ["pymc", "numpyro"])
+def test_subsampled_loo(which, request):
+    _, post = request.getfixturevalue(which)
+    whole = post.loo()
+    with pytest.warns(drey.warnings.LOOWarning, match="a random 20 of the 60 observations"):
+        some = post.loo(subsample=20)
+    assert len(some.pointwise) == 20 and np.isin(some.pointwise.elpd.round(9), whole.pointwise.elpd.round(9)).all()
+    assert some.elpd == pytest.approx(whole.elpd, abs=1.5)
+    assert post.loo(subsample=60).elpd == whole.elpd
 
 
 def test_models_stay_as_they_are(pymc):
