@@ -83,7 +83,7 @@ func TestWeigh(t *testing.T) {
 		{"schools", schools, nil, h200, traced, short},
 		{"sparse", sparse, nil, h200, traced, short},
 		{"sparse, long", sparse, []change{draws(1e6)}, h200, traced, unasked},
-		{"tennis", tennis, nil, h200, traced, unasked},
+		{"tennis", tennis, nil, h200, traced, short},
 		{"tennis, planned", tennis, []change{good}, h200, plannedOnHost, short},
 		{"tennis without its map", tennis, []change{refused}, h200, plannedOnHost, wins},
 		{"tennis under nuts", tennis, []change{kernel("nuts")}, h200, traced, wins},
