@@ -33,7 +33,10 @@ func (s *Source) subsampleElements(ctx context.Context, d results.Draws, site st
 	if err != nil {
 		return nil, err
 	}
-	pass := startPlugIn(vec.Permuted(all.Elements, modeldata.RandomRows(len(all.Elements), size)))
+	pass := startPlugIn(modeldata.RandomRows(len(all.Elements), size))
+	for i, row := range pass.rows {
+		pass.rows[i] = all.Elements[row]
+	}
 	counts := make([]uint64, len(densities))
 	for _, element := range all.Elements {
 		counts[element] = 1

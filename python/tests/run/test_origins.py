@@ -1,6 +1,7 @@
 """Models in Python predict other data with their own functions, and are drawn from before they are sampled."""
 
 import copy
+import mmap
 
 import numpy as np
 import pytest
@@ -68,22 +69,31 @@ def test_predictions_in_blocks(which, request, monkeypatch):
     monkeypatch.setattr("drey.origins.blocks.BLOCK_BYTES", 8 * 2 * 60 * 110)
     wide = {"x": np.linspace(-300, 300, 60), "group": GROUP}  # so that a draw in the wrong place is far off
     y = post.predict(wide)["y"]
-    assert y.shape == (2, 300, 60) and not y.flags.writeable
+    assert y.shape == (2, 300, 60) and isinstance(y.base, mmap.mmap)
     noise = y - post["level"][..., GROUP] - post["slope"][..., None] * wide["x"]
     assert noise.std() == pytest.approx(0.3, rel=0.02)
     assert abs(np.corrcoef(noise[:, :110].ravel(), noise[:, 110:220].ravel())[0, 1]) < 0.05
-    assert post.predict(NEW)["y"].flags.writeable  # the new rows decide, and not the fitted ones
+    assert not isinstance(post.predict(NEW)["y"].base, mmap.mmap)  # the new rows decide, and not the fitted ones
 
 
-@pytest.mark.parametrize("which", ["pymc", "numpyro"])
-def test_subsampled_loo(which, request):
-    _, post = request.getfixturevalue(which)
+def test_subsampled_loo():
+    """An array of observations, of which a third are masked."""
+    numpyro = pytest.importorskip("numpyro", reason="skipped: no NumPyro")
+    normal = numpyro.distributions.Normal
+    y = np.random.default_rng(1).normal(np.arange(12), 1, (50, 12))
+
+    def model(y, seen):
+        level = numpyro.sample("level", normal(0, 10).expand([12]).to_event(1))
+        with numpyro.plate("row", 50, dim=-2), numpyro.plate("column", 12), numpyro.handlers.mask(mask=seen):
+            numpyro.sample("y", normal(level, 1), obs=y)
+
+    post = drey.sample(model, y, np.arange(600).reshape(50, 12) % 9 > 2, **OPTIONS)
     whole = post.loo()
-    with pytest.warns(drey.warnings.LOOWarning, match="a random 20 of the 60 observations"):
-        some = post.loo(subsample=20)
-    assert len(some.pointwise) == 20 and np.isin(some.pointwise.elpd.round(9), whole.pointwise.elpd.round(9)).all()
-    assert some.elpd == pytest.approx(whole.elpd, abs=1.5)
-    assert post.loo(subsample=60).elpd == whole.elpd
+    with pytest.warns(drey.warnings.LOOWarning, match=f"a random 100 of the {len(whole.pointwise)} observations"):
+        some = post.loo(subsample=100)
+    assert len(some.pointwise) == 100 and np.isin(some.pointwise.elpd.round(9), whole.pointwise.elpd.round(9)).all()
+    assert some.elpd == pytest.approx(whole.elpd, abs=5)  # the plug-in alone is about 12 higher, one for each level
+    assert post.loo(subsample=500).elpd == whole.elpd
 
 
 def test_models_stay_as_they_are(pymc):
