@@ -37,7 +37,7 @@ func (r *Run) SubsampledLOO(ctx context.Context, site string, size int) (*loo.Es
 	if err != nil {
 		return nil, err
 	}
-	if table, err := m.Shards(); err == nil && shards.Rows(table) <= size {
+	if table, err := m.Shards(); err == nil && shards.Rows(table) <= size && !loo.SubsamplesElements(m, r.Info) {
 		return r.LOO(ctx, site, nil)
 	}
 	ctx, end := r.Busy(ctx, "computing the log likelihood of "+r.Name)

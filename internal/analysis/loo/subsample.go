@@ -41,16 +41,15 @@ type Subsample struct {
 
 // Subsampled estimates PSIS-LOO and WAIC for an observed site from at most size rows. m is the model that made d.
 func Subsampled(ctx context.Context, m modeldata.Model, d results.Draws, site string, size int) (*Estimate, error) {
-	obstacle := IndependentRows(m, d.Run())
-	if obstacle != nil && (!m.File.Whole || m.Rows != nil) {
-		return nil, fmt.Errorf("%w: %w", ErrNoSubsample, obstacle)
+	if SubsamplesElements(m, d.Run()) {
+		return subsampleElements(ctx, m, d, site, size)
+	}
+	if err := IndependentRows(m, d.Run()); err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrNoSubsample, err)
 	}
 	whole, err := FromModel(m, d.Run())
 	if err != nil {
 		return nil, err
-	}
-	if obstacle != nil {
-		return whole.subsampleElements(ctx, d, site, size)
 	}
 	pass, err := newPlugIn(whole, m, d, site, size)
 	if err != nil {

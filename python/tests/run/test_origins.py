@@ -87,7 +87,7 @@ def test_subsampled_loo():
         with numpyro.plate("row", 50, dim=-2), numpyro.plate("column", 12), numpyro.handlers.mask(mask=seen):
             numpyro.sample("y", normal(level, 1), obs=y)
 
-    post = drey.sample(model, y, np.arange(600).reshape(50, 12) % 9 > 2, **OPTIONS)
+    post = drey.sample(model, y, np.arange(600).reshape(50, 12) % 9 > 2, seed=1, progress=False)
     whole = post.loo()
     with pytest.warns(drey.warnings.LOOWarning, match=f"a random 100 of the {len(whole.pointwise)} observations"):
         some = post.loo(subsample=100)
