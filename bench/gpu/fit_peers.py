@@ -17,6 +17,7 @@ import jax
 import numpy as np
 import numpyro
 from bench.gpu import models, runs
+from bench.gpu.model_parts import Model
 from bench.runner import diagnostics
 from bench.runner.records import converged
 from numpyro.infer import NUTS
@@ -26,7 +27,7 @@ BATCH = 50  # draws of each chain; it divides the warmup
 CHECK_GROWTH = 1.1  # of the draws between two checks, so a peer draws about 5 % more than it must
 
 
-def sample_numpyro(model: models.Model, key: Any, chains: int, warmup: int) -> Iterator[tuple[Any, Any, Any]]:
+def sample_numpyro(model: Model, key: Any, chains: int, warmup: int) -> Iterator[tuple[Any, Any, Any]]:
     """Yields batches of the sites, the numbers of leapfrog steps and the divergences, each [draw, chain, ...].
 
     Unlike in MCMC.run, the data are arguments of the compiled program, so XLA spends no time on folding constants.
@@ -55,7 +56,7 @@ def sample_numpyro(model: models.Model, key: Any, chains: int, warmup: int) -> I
         yield batch
 
 
-def sample_blackjax(model: models.Model, key: Any, chains: int, warmup: int) -> Iterator[tuple[Any, Any, Any]]:
+def sample_blackjax(model: Model, key: Any, chains: int, warmup: int) -> Iterator[tuple[Any, Any, Any]]:
     """Yields what sample_numpyro does. Each chain has Stan's windowed adaptation, and NumPyro's initial point."""
     import blackjax
 

@@ -15,7 +15,7 @@ def irt_2pl(rng: Generator, size: float) -> Model:
     persons, items, each = scaled(size, 10_000), max(40, scaled(size, 500)), 30
     ability, difficulty = rng.normal(size=persons), rng.normal(-0.3, 1.1, items)
     slope = rng.lognormal(0.1, 0.35, items)
-    person = np.repeat(np.arange(persons), each)
+    person: Any = np.repeat(np.arange(persons), each)
     item = np.concatenate([rng.choice(items, each, replace=False) for _ in range(persons)])
 
     def model(person: Any, item: Any, y: Any) -> None:

@@ -40,9 +40,10 @@ def in_blocks(drawn: Groups, numbers: int, seed: int, predict: Callable[[Group, 
     end = 0
     with drawn.scratch(8 * numbers * chains * draws) as place, tempfile.TemporaryFile(dir=place) as file:
         for first in range(0, draws, length):
-            some = posterior._replace(arrays={name: x[:, first : first + length] for name, x in posterior.arrays.items()})
+            some = {name: x[:, first : first + length] for name, x in posterior.arrays.items()}
             # Consecutive seeds would repeat the noise of a run whose seed is next to this one.
-            block = predict(some, int(np.random.SeedSequence([seed, first]).generate_state(1)[0] >> 1))
+            own_seed = int(np.random.SeedSequence([seed, first]).generate_state(1)[0] >> 1)
+            block = predict(posterior._replace(arrays=some), own_seed)
             for name, x in block.arrays.items():
                 draw_bytes = x[0, 0].nbytes
                 if name not in offsets:
@@ -54,5 +55,8 @@ def in_blocks(drawn: Groups, numbers: int, seed: int, predict: Callable[[Group, 
         file.truncate(max(end, 1))
         file.flush()
         whole = mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ)
-    shapes = {name: (chains, draws, *x.shape[2:]) for name, x in block.arrays.items()}
-    return block._replace(arrays={name: np.ndarray(shapes[name], x.dtype, whole, offsets[name]) for name, x in block.arrays.items()})
+    arrays = {
+        name: np.ndarray((chains, draws, *x.shape[2:]), x.dtype, whole, offsets[name])
+        for name, x in block.arrays.items()
+    }
+    return block._replace(arrays=arrays)
