@@ -40,6 +40,8 @@ func parameters(local, global int) edit {
 // effects says that a block map could draw all but three of the parameters.
 func effects(f *Facts, _ *Config) { f.Structure.Effects = f.Dimension - 3 }
 
+func fewEffects(f *Facts, _ *Config) { f.Structure.Effects = 50 }
+
 func noScale(f *Facts, _ *Config) { f.Structure.Scales = 0 }
 func field(f *Facts, _ *Config)   { f.Structure.Field = true }
 func smooth(f *Facts, _ *Config)  { f.Structure.DenseEffects = f.Structure.Effects }
@@ -168,7 +170,8 @@ var cases = []struct {
 	{"effects, rough map, slow model", all(multilevel, effects, rows(2000), rough), "split, all rows, unit, 4, block map", "structure audit map blocks"},
 	{"dense effects", all(parameters(0, 500), effects, rows(2000)), "split, all rows, unit, 4, block map", "structure audit blocks"},
 	{"few dense effects", all(parameters(0, 20), effects, rows(1)), "split, all rows, unit, 4, map", "structure audit map"},
-	{"too many effects", all(parameters(50_000, 3), effects, rows(60_000), twoModes), "nuts, all rows, low-rank-diag, 1000", "structure audit map placement"},
+	{"very many effects", all(parameters(50_000, 3), effects, rows(60_000), twoModes), "split, all rows, unit, 4, block map", "structure audit map blocks"},
+	{"too many besides the effects", all(parameters(50_000, 3), fewEffects, rows(60_000), twoModes), "nuts, all rows, low-rank-diag, 1000", "structure audit map placement"},
 
 	// Many rows.
 	{"many rows", all(regression, rows(150_000)), "split, shared rows, unit, 4, map", "structure audit map separation"},
