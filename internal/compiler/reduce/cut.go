@@ -87,7 +87,7 @@ func CutRows(f *tensor.Func, data func(param int) *tensor.Array, rows int) (*Cut
 	return c.programs()
 }
 
-// cutElements is newCut for the elements of the arrays that read the data. They have so many rows in all, or else so many units.
+// cutElements flattens the summed arrays of size rows, or if rows is 0 those whose first axis has length units, and cuts them.
 func cutElements(f *tensor.Func, data func(param int) *tensor.Array, rows, units int) (*cut, error) {
 	c, sums, longest := &cut{source: newSource(f, data)}, map[*tensor.Node]bool{}, 0
 	for _, n := range f.Body.Nodes {

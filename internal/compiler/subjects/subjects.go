@@ -44,7 +44,7 @@ type limits struct {
 var usual = limits{parts: 16, work: 500_000, elements: 8, traffic: 8, share: 2.0 / 3, repeated: 0.1}
 
 // Without loops, whole vectors make an operation quicker, so a part needs the work that it does in reduce.Arrange. Its copy of
-// the data stays in the cache for the reverse pass: with 4 operations for each element, a choice model was no slower on one core.
+// the data may be larger than with loops. Tuned on a choice model, which the usual limits left whole, and was no slower on one core.
 const unitWork, unitTraffic = 2_000_000, 3
 
 // Divide returns f with its subjects divided, or nil if it has none that are worth it. The first parameter of f is the
