@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"flag"
+	"fmt"
 	"os"
 	"os/exec"
 	"path"
@@ -177,12 +178,37 @@ func (m *machines) apply(t *testing.T, objects string) {
 	output(t, cmd)
 }
 
-// tell logs how the cluster is.
+// tell logs how the cluster is. Its last message, which CI's summary repeats, says why pods are not ready.
 func (m *machines) tell(t *testing.T) {
-	for _, args := range [][]string{{"get", "nodes,pods,events", "--all-namespaces", "-o", "wide"}, {"logs", "--selector=app.kubernetes.io/component=coordinator", "--tail=30", "--prefix"}} {
+	ask := func(args ...string) string {
 		out, _ := m.command(append([]string{"kubectl"}, args...)...).CombinedOutput()
-		t.Logf("kubectl %s:\n%s", strings.Join(args, " "), out)
+		return string(out)
 	}
+	t.Log(ask("get", "nodes,pods,events", "--all-namespaces", "-o", "wide"))
+	var trouble strings.Builder
+	const eachPod = `jsonpath={range .items[*]}{.metadata.namespace} {.metadata.name} {.status.phase} {.status.conditions[?(@.type=="Ready")].status}{"\n"}{end}`
+	for line := range strings.Lines(ask("get", "pods", "--all-namespaces", "-o", eachPod)) {
+		pod := strings.Fields(line)
+		if len(pod) < 3 {
+			trouble.WriteString(line) // kubectl's error
+			continue
+		}
+		log := ask("logs", "--namespace", pod[0], pod[1], "--tail=30")
+		t.Logf("%s/%s:\n%s", pod[0], pod[1], log)
+		if pod[len(pod)-1] != "True" {
+			warnings := ask("get", "events", "--namespace", pod[0], "--field-selector=type=Warning,involvedObject.name="+pod[1],
+				"--sort-by=lastTimestamp", "-o", `jsonpath={range .items[*]}{.message}{"\n"}{end}`)
+			fmt.Fprintf(&trouble, "%s is %s: %.200s; %.200s\n", pod[1], pod[2], lastLine(warnings), lastLine(log))
+		}
+	}
+	if trouble.Len() > 0 {
+		t.Log(trouble.String())
+	}
+}
+
+func lastLine(text string) string {
+	text = strings.TrimSpace(text)
+	return text[strings.LastIndexByte(text, '\n')+1:]
 }
 
 // output returns what a command prints. A command that fails ends the test.
