@@ -3,10 +3,10 @@ package fitted
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/drey-sampler/drey/internal/analysis/loo"
-	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/store"
 )
 
@@ -37,13 +37,12 @@ func (r *Run) SubsampledLOO(ctx context.Context, site string, size int) (*loo.Es
 	if err != nil {
 		return nil, err
 	}
-	if table, err := m.Shards(); err == nil && shards.Rows(table) <= size && !loo.SubsamplesElements(m, r.Info) {
+	busy, end := r.Busy(ctx, "computing the log likelihood of "+r.Name)
+	e, err := loo.Subsampled(busy, m, r.Draws, site, size)
+	end()
+	if errors.Is(err, loo.ErrFewRows) {
 		return r.LOO(ctx, site, nil)
-	}
-	ctx, end := r.Busy(ctx, "computing the log likelihood of "+r.Name)
-	defer end()
-	e, err := loo.Subsampled(ctx, m, r.Draws, site, size)
-	if err != nil {
+	} else if err != nil {
 		return nil, fmt.Errorf("%s: %w", r.Name, err)
 	}
 	return e, nil

@@ -28,6 +28,9 @@ const DefaultSubsample = 4000
 // ErrNoSubsample matches the errors of Subsampled for a likelihood that needs all rows.
 var ErrNoSubsample = errors.New("its rows can't be subsampled")
 
+// ErrFewRows says that a subsample would have all rows.
+var ErrFewRows = errors.New("the subsample is not smaller than the table")
+
 // Subsample describes an Estimate whose pointwise values are those of a random subset of the rows. Its totals are
 // estimates for all rows.
 type Subsample struct {
@@ -41,11 +44,15 @@ type Subsample struct {
 
 // Subsampled estimates PSIS-LOO and WAIC for an observed site from at most size rows. m is the model that made d.
 func Subsampled(ctx context.Context, m modeldata.Model, d results.Draws, site string, size int) (*Estimate, error) {
-	if SubsamplesElements(m, d.Run()) {
+	obstacle := IndependentRows(m, d.Run())
+	if obstacle != nil && m.File.Whole && m.Rows == nil { // an exported program, whose observations may outnumber its rows
 		return subsampleElements(ctx, m, d, site, size)
 	}
-	if err := IndependentRows(m, d.Run()); err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrNoSubsample, err)
+	if table, err := m.Shards(); err == nil && shards.Rows(table) <= size {
+		return nil, ErrFewRows
+	}
+	if obstacle != nil {
+		return nil, fmt.Errorf("%w: %w", ErrNoSubsample, obstacle)
 	}
 	whole, err := FromModel(m, d.Run())
 	if err != nil {

@@ -13,14 +13,8 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/numeric/vec"
 	"github.com/drey-sampler/drey/internal/sampler/modeldata"
-	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
-
-// SubsamplesElements reports whether m is such a program, whose observations may outnumber its rows.
-func SubsamplesElements(m modeldata.Model, run *store.Run) bool {
-	return m.File.Whole && m.Rows == nil && IndependentRows(m, run) != nil
-}
 
 // subsampleElements is Subsampled for such a program. The observations of an array are numbered in row-major order.
 func subsampleElements(ctx context.Context, m modeldata.Model, d results.Draws, site string, size int) (*Estimate, error) {

@@ -3,6 +3,7 @@ package reduce
 import (
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/compiler/workload"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -13,7 +14,7 @@ import (
 type layoutLimits struct {
 	rows      int // fewest rows
 	plainRows int // the same for rows without a grouping factor, which gain only from parts
-	partWork  int // least work of a part, about 250 µs, so that waking a thread costs little next to it
+	partWork  int // least work of a part
 	tableWork int // work that the rows must have for each element of the parts' own scatter targets
 	// step is the difference in length between consecutive parts. Engines fuse loops of equal length, and parts must stay
 	// apart. It is a whole number of an engine's blocks.
@@ -23,7 +24,7 @@ type layoutLimits struct {
 // MinArrangedRows is the number of rows below which Arrange leaves a program, and the order of its sums, alone.
 const MinArrangedRows = 10_000
 
-var usualLayout = layoutLimits{rows: MinArrangedRows, plainRows: 32_768, partWork: 2_000_000, tableWork: 128, step: 32}
+var usualLayout = layoutLimits{rows: MinArrangedRows, plainRows: 32_768, partWork: workload.OfPart, tableWork: 128, step: 32}
 
 const (
 	// maxParts bounds the size of the program, which has the instructions of a row once per part.

@@ -43,9 +43,9 @@ type limits struct {
 // usual was tuned so that BenchmarkSubjects in the Stan front end is no slower on one core.
 var usual = limits{parts: 16, work: 500_000, elements: 8, traffic: 8, share: 2.0 / 3, repeated: 0.1}
 
-// Without loops, whole vectors make an operation quicker, so a part needs the work that it does in reduce.Arrange. Its copy of
-// the data may be larger than with loops. Tuned on a choice model, which the usual limits left whole, and was no slower on one core.
-const unitWork, unitTraffic = 2_000_000, 3
+// Without loops, whole vectors make an operation quicker, so a part needs more work, and its copy of the data may be larger.
+// Tuned on a choice model, which the usual limits left whole, and was no slower on one core.
+const unitTraffic = 3
 
 // Divide returns f with its subjects divided, or nil if it has none that are worth it. The first parameter of f is the
 // position, and data returns the elements of the others. The results change only by rounding, which depends on nothing but
@@ -53,7 +53,7 @@ const unitWork, unitTraffic = 2_000_000, 3
 func Divide(f *tensor.Func, data func(param int) *tensor.Array) (*Result, error) {
 	l := usual
 	if !HasLoop(f) {
-		l.work, l.traffic = unitWork, unitTraffic
+		l.work, l.traffic = workload.OfPart, unitTraffic
 	}
 	return divide(f, data, l)
 }

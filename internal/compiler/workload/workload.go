@@ -7,6 +7,10 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
+// OfPart is the least work of a part of a program without loops, in simple operations on one number. It takes about 250 µs,
+// next to which waking a thread costs little.
+const OfPart = 2_000_000
+
 // Assumptions are what an estimate needs beyond the program's text.
 type Assumptions struct {
 	// The price of one element of an instruction is that in byOp, or else transcendental or plain.

@@ -11,6 +11,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
+	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/internal/transportmap"
 	"github.com/drey-sampler/drey/internal/transportmap/block"
 	"github.com/drey-sampler/drey/internal/transportmap/regression"
@@ -127,7 +128,7 @@ func (e *Explorer) showPilot() func(share float64) {
 	began := time.Now()
 	return func(share float64) {
 		left := time.Duration(float64(time.Since(began)) * (1 - share) / share)
-		pass.Relay(e.Given.Context, fmt.Sprintf("pilot chains: %.0f %%, about %s left", 100*share, max(left.Round(time.Second), time.Second)))
+		pass.Relay(e.Given.Context, fmt.Sprintf("pilot chains: %.0f %%, about %s left", 100*share, phrase.Duration(left)))
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 )
 
 // Some formats a list, abbreviated after limit items: "a, b, c and 2 more".
@@ -51,6 +52,19 @@ func Bytes[T ~int | ~int64 | ~uint64 | ~float64](n T) string {
 		digits = 1
 	}
 	return fmt.Sprintf("%.*f %s", digits, x, units[unit])
+}
+
+// Duration formats d with at most two units.
+func Duration(d time.Duration) string {
+	switch {
+	case d < 9995*time.Millisecond: // else it would be 10.00 s
+		return fmt.Sprintf("%.2f s", d.Seconds())
+	case d < time.Minute:
+		return fmt.Sprintf("%.1f s", d.Seconds())
+	case d < time.Hour:
+		return fmt.Sprintf("%d min %d s", int(d.Minutes()), int(d.Seconds())%60)
+	}
+	return fmt.Sprintf("%d h %d min", int(d.Hours()), int(d.Minutes())%60)
 }
 
 // List joins names as a sentence does: "a, b and c".

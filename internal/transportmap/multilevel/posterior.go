@@ -163,18 +163,22 @@ func (m *posterior) findScales(origin []float64) error {
 		return vec.Plus(m.restGradient(position), -1, m.restGradient(vec.Plus(position, differenceStep, signs)))
 	}
 	// The rows' gradient is 0 in an effect that multiplies others, such as an item's slope. Its values still respond.
+	values := m.valuesAt(origin)
 	response := func(position []float64) []float64 {
-		return vec.Plus(m.valuesAt(vec.Plus(position, differenceStep, signs)), -1, m.valuesAt(position))
+		return vec.Plus(m.valuesAt(vec.Plus(position, differenceStep, signs)), -1, values)
 	}
 	curvature, responses := priorCurvature(origin), response(origin)
 	responds := func(position []float64) bool {
+		if !slices.Equal(m.valuesAt(position), values) {
+			return false
+		}
 		count := 0
 		for j, after := range response(position) {
 			if math.Abs(after-responses[j]) > leastChange*scaleStep*math.Abs(responses[j]) && responses[j] != 0 {
 				count++
 			}
 		}
-		return count > smallGroup && slices.Equal(m.valuesAt(position), m.valuesAt(origin))
+		return count > smallGroup
 	}
 	for i, after := range m.rowGradients(positions...) {
 		if changes(gradient, after) || changes(curvature, priorCurvature(positions[i])) || responds(positions[i]) {

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/internal/text/screen"
 	"github.com/drey-sampler/drey/internal/verdict"
 	"github.com/drey-sampler/drey/pkg/transport"
@@ -57,7 +58,7 @@ func (l *Live) Stage(text string, took time.Duration) {
 			return nil
 		}
 		what, hint, _ := strings.Cut(text, "\n")
-		for _, line := range []string{what + ": " + formatDuration(took), hint} {
+		for _, line := range []string{what + ": " + phrase.Duration(took), hint} {
 			if line != "" {
 				lines = append(lines, screen.Cut(line, columns-1))
 			}
@@ -125,7 +126,7 @@ func (l *Lines) Stage(text string, took time.Duration) {
 		l.stage, l.hint, l.written = what, hint, took
 		_, _ = fmt.Fprintln(l.w, text)
 	case took-l.written >= stageEvery:
-		line := what + ": " + formatDuration(took)
+		line := what + ": " + phrase.Duration(took)
 		if hint != l.hint {
 			line += ", " + hint
 		}

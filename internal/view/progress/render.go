@@ -110,7 +110,7 @@ func headline(r *Run) string {
 	if r.Fit != nil {
 		return fitLine(r)
 	}
-	phase, elapsed := phaseOf(s), formatDuration(seconds(s.Seconds))
+	phase, elapsed := phaseOf(s), phrase.Duration(seconds(s.Seconds))
 	chains := summary.Count(len(r.Shares), "chain")
 	switch {
 	case r.isLocal() && phase != "": // the start message has already named a local run
@@ -129,7 +129,7 @@ func headline(r *Run) string {
 		out = fmt.Sprintf("%s: %s  %s %d/%s%d draws, %s", title(s), state, bar(part, barWidth), s.Committed, mark, draws, elapsed)
 	}
 	if s.SecondsLeft > 0 && !s.State.Ended() { // a stop rule is checked only periodically, and may already hold
-		out += fmt.Sprintf(", %s left", formatDuration(seconds(s.SecondsLeft)))
+		out += fmt.Sprintf(", %s left", phrase.Duration(seconds(s.SecondsLeft)))
 	}
 	return out
 }
@@ -169,9 +169,9 @@ func fitLine(r *Run) string {
 		phase = fmt.Sprintf("drawing %d of %d", s.Committed, s.Target)
 	}
 	if r.Fit.Steps == 0 || math.IsNaN(r.Fit.Loss) {
-		return fmt.Sprintf("%s: %s", phase, formatDuration(seconds(s.Seconds)))
+		return fmt.Sprintf("%s: %s", phase, phrase.Duration(seconds(s.Seconds)))
 	}
-	return fmt.Sprintf("%s: %s, loss %s, %s", phase, summary.Count(r.Fit.Steps, "step"), summary.Loss(r.Fit.Loss), formatDuration(seconds(s.Seconds)))
+	return fmt.Sprintf("%s: %s, loss %s, %s", phase, summary.Count(r.Fit.Steps, "step"), summary.Loss(r.Fit.Loss), phrase.Duration(seconds(s.Seconds)))
 }
 
 func seconds(x float64) time.Duration {
@@ -278,17 +278,4 @@ func withSIPrefix(x float64) string {
 		return fmt.Sprintf("%.3gk", x/1e3)
 	}
 	return fmt.Sprintf("%.0f", x)
-}
-
-// formatDuration formats d with at most two units.
-func formatDuration(d time.Duration) string {
-	switch {
-	case d < 9995*time.Millisecond: // else it would be 10.00 s
-		return fmt.Sprintf("%.2f s", d.Seconds())
-	case d < time.Minute:
-		return fmt.Sprintf("%.1f s", d.Seconds())
-	case d < time.Hour:
-		return fmt.Sprintf("%d min %d s", int(d.Minutes()), int(d.Seconds())%60)
-	}
-	return fmt.Sprintf("%d h %d min", int(d.Hours()), int(d.Minutes())%60)
 }

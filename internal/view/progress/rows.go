@@ -178,7 +178,7 @@ func workerRows(r *Run, columns int) []string {
 		case n.draining:
 			states = append(states, "  draining")
 		case n.seen && n.silent > silentAfter:
-			states = append(states, "  silent for "+formatDuration(n.silent))
+			states = append(states, "  silent for "+phrase.Duration(n.silent))
 		default:
 			states = append(states, "")
 		}
