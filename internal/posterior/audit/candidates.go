@@ -33,7 +33,11 @@ func (a *Audit) Consider(candidates []Candidate) (f Findings, _ error) {
 	var positions, mains [][]float64
 	for _, c := range candidates {
 		positions = append(positions, c.Position)
-		mains = append(mains, c.ApartFrom)
+		if c.ApartFrom == nil {
+			mains = append(mains, c.Position) // it only keeps the place
+		} else {
+			mains = append(mains, c.ApartFrom)
+		}
 	}
 	points, err := a.target.toStructure(slices.Concat(positions, mains))
 	if err != nil {
@@ -42,7 +46,7 @@ func (a *Audit) Consider(candidates []Candidate) (f Findings, _ error) {
 	s := a.search
 	before := slices.Clone(s.found)
 	reached := s.follow(s.guessesAt(points[:len(candidates)]))
-	if i := slices.IndexFunc(mains, func(main []float64) bool { return main != nil }); i >= 0 && len(s.found) == 0 && s.Diagonal {
+	if i := slices.IndexFunc(candidates, func(c Candidate) bool { return c.ApartFrom != nil }); i >= 0 && len(s.found) == 0 && s.Diagonal {
 		// No search has converged, but the candidate needs a mode beside which it is reported.
 		s.add(s.ModeAt(s.GuessAt(points[len(candidates)+i])))
 	}

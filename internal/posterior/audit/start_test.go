@@ -75,3 +75,13 @@ func TestUserStartInOtherCoordinates(t *testing.T) {
 		}
 	}
 }
+
+// TestCandidatesInOtherCoordinates has a candidate without evidence of another mode, as the end of a pilot is.
+func TestCandidatesInOtherCoordinates(t *testing.T) {
+	run, s := testmodels.RandomWalk(t)
+	a := testmodels.Audit(t, testmodels.Target(run, s), testmodels.AuditOptions(run, 1))
+	found, err := a.Consider([]audit.Candidate{{Position: make([]float64, 1+testmodels.WalkSteps)}})
+	if err != nil || found != (audit.Findings{Optima: 1}) {
+		t.Errorf("found %+v: %v", found, err)
+	}
+}
