@@ -194,33 +194,44 @@ func TestBlockMap(t *testing.T) {
 			if !slices.Equal(forms, b.forms) || r.Steps > 5 {
 				t.Errorf("the stages have the forms %v, want %v; a draw takes %.1f steps", forms, b.forms, r.Steps)
 			}
-			fresh := testmodels.Must(c.trace(4))
-			m := testmodels.Must(transportmap.Decode(testmodels.Must(fresh.Encode())))
-			mapped, unstored := testmodels.Must(m.Apply(run)), testmodels.Must(fresh.Apply(run))
-			density, forward := testmodels.Evaluator(mapped.LogDensity, mapped.Columns), testmodels.Forward(m, mapped)
-			var valueErrors, logDetErrors []float64
-			for range 3 {
-				q := c.Normals(run.Manifest.Dimension)
-				s := c.state(vec.Plus(c.metric.centre, 1, c.metric.Push(q)))
-				value, gradient := density(q)
-				if want := c.metric.Pull(s.Gradient); !(vec.Norm(vec.Plus(gradient, -1, want)) < 1e-7*vec.Norm(want)) {
-					t.Errorf("the program's gradient is %v, and the pilot's %v", gradient, want)
-				}
-				if _, before := testmodels.Evaluator(unstored.LogDensity, unstored.Columns)(q); !slices.Equal(before, gradient) {
-					t.Error("storing the map changes the bits of the gradient")
-				}
-				if back := c.moved([]pilot.State{s})[0].Q; !(vec.Norm(vec.Plus(back, -1, s.Q)) < 1e-6) {
-					t.Errorf("the inverse gives %v, want %v", back, s.Q)
-				}
-				if k := len(c.globals); b.exact && !(vec.Norm(vec.Plus(s.Gradient[k:], 1, s.Q[k:])) < 0.01) {
-					t.Errorf("z is not standard normal: the gradient at %v is %v", s.Q[k:], s.Gradient[k:])
-				}
-				valueErrors, logDetErrors = append(valueErrors, value[0]-s.Value), append(logDetErrors, testmodels.LogDetError(forward, q))
-			}
-			if !(slices.Max(valueErrors)-slices.Min(valueErrors) < 1e-7 && slices.Max(logDetErrors)-slices.Min(logDetErrors) < 1e-5) {
-				t.Errorf("the errors of the density, %v, and of the log determinant, %v, are not constant", valueErrors, logDetErrors)
-			}
+			checkMap(t, c, run, b.exact, 3)
 		})
+	}
+}
+
+// checkMap makes those checks at some random points.
+func checkMap(t *testing.T, c *fitter, run *bundle.Reduced, exact bool, points int) {
+	fresh := testmodels.Must(c.trace(4))
+	m := testmodels.Must(transportmap.Decode(testmodels.Must(fresh.Encode())))
+	mapped, unstored := testmodels.Must(m.Apply(run)), testmodels.Must(fresh.Apply(run))
+	density, forward := testmodels.Evaluator(mapped.LogDensity, mapped.Columns), testmodels.Forward(m, mapped)
+	if run.Manifest.Dimension > 1000 { // the interpreter would take seconds for a Jacobian
+		forward = func(q []float64) (position, logDet []float64) {
+			s := c.state(vec.Plus(c.metric.centre, 1, c.metric.Push(q)))
+			return s.Position, []float64{s.Value - c.unmapped(s.Position).Value}
+		}
+	}
+	var valueErrors, logDetErrors []float64
+	for range points {
+		q := c.Normals(run.Manifest.Dimension)
+		s := c.state(vec.Plus(c.metric.centre, 1, c.metric.Push(q)))
+		value, gradient := density(q)
+		if want := c.metric.Pull(s.Gradient); !(vec.Norm(vec.Plus(gradient, -1, want)) < 1e-7*vec.Norm(want)) {
+			t.Errorf("the program's gradient is %v, and the pilot's %v", gradient, want)
+		}
+		if _, before := testmodels.Evaluator(unstored.LogDensity, unstored.Columns)(q); !slices.Equal(before, gradient) {
+			t.Error("storing the map changes the bits of the gradient")
+		}
+		if back := c.moved([]pilot.State{s})[0].Q; !(vec.Norm(vec.Plus(back, -1, s.Q)) < 1e-6) {
+			t.Errorf("the inverse gives %v, want %v", back, s.Q)
+		}
+		if k := len(c.globals); exact && !(vec.Norm(vec.Plus(s.Gradient[k:], 1, s.Q[k:])) < 0.01) {
+			t.Errorf("z is not standard normal: the gradient at %v is %v", s.Q[k:], s.Gradient[k:])
+		}
+		valueErrors, logDetErrors = append(valueErrors, value[0]-s.Value), append(logDetErrors, testmodels.LogDetError(forward, q))
+	}
+	if !(slices.Max(valueErrors)-slices.Min(valueErrors) < 1e-7 && slices.Max(logDetErrors)-slices.Min(logDetErrors) < 1e-5) {
+		t.Errorf("the errors of the density, %v, and of the log determinant, %v, are not constant", valueErrors, logDetErrors)
 	}
 }
 

@@ -3,6 +3,7 @@ package block
 import (
 	"cmp"
 	"errors"
+	"iter"
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/posterior/structure"
@@ -17,7 +18,7 @@ type stageForm int
 const (
 	manyBlocks stageForm = iota // small Cholesky factors, unrolled and vectorised over the blocks
 	denseBlock                  // one Cholesky factor
-	eigenBlock                  // a block with one scale, which a fixed rotation makes diagonal
+	eigenBlock                  // blocks with one scale, which fixed rotations make diagonal
 )
 
 const (
@@ -38,6 +39,7 @@ type blockStage struct {
 	// columns[i][g] is the index in the position of element i of block g, and rows[a][g] that of its effect a.
 	columns, rows [][]int32
 	independent   bool // the outer density has no terms between different blocks
+	loose         bool // it has weak ones, which the map leaves out
 	first         int  // slot of rows[0][0]: see cutModel
 
 	// The rest is the pattern of the quadratic, which the first fit sets.
@@ -71,10 +73,16 @@ func (s *blockStage) single(form stageForm) *blockStage {
 func (b *cutModel) arrange(at *probePoint) error {
 	var dense, others []*blockStage
 	denseSize := 0
-	for site := range slices.Backward(b.cut.Sites) {
-		s := b.unitsOf(site)
-		if s == nil {
+	units := make([]*blockStage, len(b.cut.Sites))
+	for site := range units {
+		if units[site] = b.unitsOf(site); units[site] == nil {
 			return transportmap.ErrConditional
+		}
+	}
+	loose := b.looseStage(at, units)
+	for site, s := range slices.Backward(units) {
+		if s == nil {
+			continue
 		}
 		size, splits := s.size(), s.blocks() > 1 && len(s.columns) <= maxUnrolled
 		s.independent = splits && b.separate(at, s.rows)
@@ -105,6 +113,9 @@ func (b *cutModel) arrange(at *probePoint) error {
 	slices.SortStableFunc(others, func(a, b *blockStage) int { return cmp.Compare(rank(a), rank(b)) })
 	if b.stages = others; len(dense) > 0 {
 		b.stages = slices.Insert(others, 0, merged(denseBlock, dense...))
+	}
+	if loose != nil {
+		b.stages = append(b.stages, loose)
 	}
 	return nil
 }
@@ -159,29 +170,41 @@ func (b *cutModel) unitsOf(site int) *blockStage {
 	return &blockStage{columns: transpose(columns), rows: transpose(rows)}
 }
 
-// joinUnits returns the smallest independent blocks that each join those of a unit, such as the channels of a region. A unit's
-// blocks are consecutive or evenly spaced, as along either axis of a matrix. If there are none, it returns s.
+// joinUnits returns the smallest independent blocks that each join those of a unit, such as the channels of a region. If there
+// are none, it returns s.
 func (b *cutModel) joinUnits(at *probePoint, s *blockStage) *blockStage {
-	for each := 2; each*len(s.columns) <= maxUnrolled && each < s.blocks(); each++ {
-		if s.blocks()%each != 0 {
-			continue
-		}
-		consecutive := func(byBlock []int32) [][]int32 { return transpose(slices.Collect(slices.Chunk(byBlock, each))) }
-		spaced := func(byBlock []int32) [][]int32 { return slices.Collect(slices.Chunk(byBlock, s.blocks()/each)) }
-		for _, split := range []func([]int32) [][]int32{consecutive, spaced} {
-			joined := &blockStage{independent: true}
-			for _, column := range s.columns {
-				joined.columns = append(joined.columns, split(column)...)
-			}
-			for _, row := range s.rows {
-				joined.rows = append(joined.rows, split(row)...)
-			}
-			if b.separate(at, joined.rows) {
-				return joined
-			}
+	for joined := range s.groupings(2, maxUnrolled) {
+		if joined.independent = b.separate(at, joined.rows); joined.independent {
+			return joined
 		}
 	}
 	return s
+}
+
+// groupings yields the ways to join at least fewest blocks of a stage at a time, into blocks of up to longest elements, the
+// smallest first. A unit's blocks are consecutive or evenly spaced, as along either axis of a matrix.
+func (s *blockStage) groupings(fewest, longest int) iter.Seq[*blockStage] {
+	return func(yield func(*blockStage) bool) {
+		for each := fewest; each*len(s.columns) <= longest && each < s.blocks(); each++ {
+			if s.blocks()%each != 0 {
+				continue
+			}
+			consecutive := func(byBlock []int32) [][]int32 { return transpose(slices.Collect(slices.Chunk(byBlock, each))) }
+			spaced := func(byBlock []int32) [][]int32 { return slices.Collect(slices.Chunk(byBlock, s.blocks()/each)) }
+			for _, split := range []func([]int32) [][]int32{consecutive, spaced} {
+				joined := &blockStage{}
+				for _, column := range s.columns {
+					joined.columns = append(joined.columns, split(column)...)
+				}
+				for _, row := range s.rows {
+					joined.rows = append(joined.rows, split(row)...)
+				}
+				if !yield(joined) {
+					return
+				}
+			}
+		}
+	}
 }
 
 // hasOneScale reports whether a site has two effects, each a fixed affine function of it times one factor.

@@ -125,12 +125,12 @@ func (b *cutModel) analyse(points []*probePoint) (err error) {
 	if b.jacobian, err = b.measureJacobian(at.position, vec.Plus(at.position, 0.1, b.Normals(len(at.position)))); err != nil {
 		return err
 	}
-	if err := b.arrange(at); err != nil {
-		return err
-	}
 	all := int32s(len(b.effectOf))
 	for _, e := range b.cut.Effects {
 		b.solitary = append(b.solitary, !b.leaks(at, [][]int32{all[e.From:e.To]}, all))
+	}
+	if err := b.arrange(at); err != nil {
+		return err
 	}
 	along := func(p *probePoint) []float64 {
 		return vec.Plus(b.outer(vec.Plus(p.effects, 1, p.steps), p.position), -1, p.gradient)
@@ -183,7 +183,7 @@ func (b *cutModel) classify(at *probePoint) {
 		if s.form != manyBlocks {
 			sets = make([][]int32, len(b.cut.Effects))
 			for _, row := range s.rows {
-				sets[b.effectOf[row[0]]] = append(sets[b.effectOf[row[0]]], row[0])
+				sets[b.effectOf[row[0]]] = append(sets[b.effectOf[row[0]]], row...)
 			}
 		}
 		for _, set := range sets {

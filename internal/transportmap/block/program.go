@@ -51,7 +51,7 @@ func (q *quadratic) arrays() (columns []dataset.Column) {
 	for k, s := range q.stages {
 		add := func(name string, a *tensor.Array) { add(fmt.Sprint(name, k), a) }
 		if s.form == eigenBlock {
-			q.addEigenArrays(s, q.stageBlocks[k][0], add)
+			q.addEigenArrays(s, q.stageBlocks[k], add)
 			continue
 		}
 		slots := len(s.rows) * s.blocks()

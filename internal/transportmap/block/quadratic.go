@@ -43,7 +43,7 @@ func (b *cutModel) fitQuadratic(points []*probePoint) *quadratic {
 		vec.AddScaled(q.linear[len(b.direct):], 1/float64(len(points)), vec.Permuted(p.gradient, b.effect))
 	}
 	count := min(max(2, curvatureGradients/(len(probes)+len(b.direct))), curvaturePoints, len(points))
-	if b.quadratic {
+	if b.quadratic && !b.stages[len(b.stages)-1].loose {
 		count = 1
 	}
 	q.fitPowers(points[0])
@@ -100,19 +100,29 @@ func (q *quadratic) addCurvature(points []*probePoint, probes [][]int32) {
 	share := 1 / float64(len(points))
 	first, last := len(q.direct), q.stages[len(q.stages)-1]
 	stretch, _ := q.differences()
+	signs := make([][]float64, len(points)) // the same for all rows, so that the errors keep the structure of a block
+	for i := range signs {
+		signs[i] = q.blockSigns(last)
+	}
+	move := func(point, slot int) float64 {
+		step := float64(stretch * points[point].steps[q.effect[slot-first]])
+		if slot >= q.last {
+			step *= signs[point][(slot-q.last)%last.blocks()]
+		}
+		return step
+	}
 	for task, change := range marginal.Parallel(q.cutModel, len(points)*len(probes), func(b *cutModel, task int) []float64 {
 		at, p := points[task/len(probes)], task%len(probes)
 		effects := slices.Clone(at.effects)
 		for _, slot := range probes[p] {
-			e := q.effect[int(slot)-first]
-			effects[e] += float64(stretch * at.steps[e])
+			effects[q.effect[int(slot)-first]] += move(task/len(probes), int(slot))
 		}
 		return vec.Permuted(vec.Plus(b.outer(effects, at.position), -1, at.gradient), q.effect)
 	}) {
-		at, p := points[task/len(probes)], task%len(probes)
+		p := task % len(probes)
 		for _, s := range probes[p] {
 			slot, solitary := int(s), p == len(probes)-1
-			by := -share / (stretch * at.steps[q.effect[slot-first]])
+			by := -share / move(task/len(probes), slot)
 			if slot < q.last {
 				for i := range change {
 					if !solitary || first+i == slot {
