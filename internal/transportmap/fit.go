@@ -66,6 +66,8 @@ type Options struct {
 	Progress func(share float64)
 	// Accept, if not nil, may refuse a map that has passed its checks.
 	Accept func(*Result) error
+	// BlockBudget, if not nil, returns the gradients after which a block map's pilot begins no further phase, given Stiffness.
+	BlockBudget func(stiffness float64) int
 	// Afford, if not nil, may end the fit of a block map early if its steps are costly. Its argument has a first Map and Stiffness.
 	Afford func(*Result) error
 }

@@ -54,7 +54,7 @@ func (e *Explorer) heaviestStarts(o *transportmap.Options, _ *plan.MapFit) (err 
 // is no better place to start. It returns the last one.
 func (e *Explorer) settle(made *attempt) (_ *attempt, err error) {
 	inHeaviest := false // a pilot has started there
-	for pilots := 1; ; pilots++ {
+	for pilots, spent := 1, 0; ; pilots++ {
 		found := e.Consider(made.Candidates)
 		if found.NewHeaviest {
 			inHeaviest = false
@@ -74,7 +74,8 @@ func (e *Explorer) settle(made *attempt) (_ *attempt, err error) {
 		if starts == nil || pilots == maxPilots {
 			return made, nil
 		}
-		if made, err = e.attemptMap(starts); err != nil {
+		spent += made.Fit.Gradients + made.refusedAfter
+		if made, err = e.attemptMap(starts, spent); err != nil {
 			return nil, err
 		}
 	}

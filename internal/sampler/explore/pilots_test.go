@@ -83,7 +83,7 @@ func TestPilotEndsInHeaviestMode(t *testing.T) {
 			position[0] += c.starts[i%len(c.starts)]
 			positions = append(positions, position)
 		}
-		first := testmodels.Must(e.attemptMap(startsAt(positions)))
+		first := testmodels.Must(e.attemptMap(startsAt(positions), 0))
 		made := testmodels.Must(e.settle(first))
 		if made.Fit.Reason != nil || (made != first) != c.repeated {
 			t.Fatalf("%s: the first pilot gives %v, and the last %v", c.name, first.Fit.Reason, made.Fit.Reason)
@@ -131,7 +131,7 @@ func TestStragglersCostNoMap(t *testing.T) {
 	m, kept := growthCurves(), 0
 	for seed := uint64(0); seed < seeds && kept < wanted; seed++ {
 		e := beforeBlockMap(t, m, seed)
-		first := testmodels.Must(e.attemptMap(e.firstStarts))
+		first := testmodels.Must(e.attemptMap(e.firstStarts, 0))
 		made := testmodels.Must(e.settle(first))
 		if first.Fit.Reason != nil && made.Fit.Reason == nil {
 			kept++

@@ -64,7 +64,7 @@ func (e *Explorer) speculate() {
 	go func() {
 		defer close(done)
 		_ = chain.Guard(func() (err error) { // FitMap repeats a failed attempt, and reports its error
-			made, err = ahead.attemptMap(ahead.firstStarts)
+			made, err = ahead.attemptMap(ahead.firstStarts, 0)
 			return err
 		})
 	}()
@@ -114,7 +114,7 @@ func (e *Explorer) FitForCompanion() (any, error) {
 	if ahead == nil {
 		return nil, errors.New("the plan does not begin with a block map")
 	}
-	made, err := ahead.attemptMap(ahead.firstStarts)
+	made, err := ahead.attemptMap(ahead.firstStarts, 0)
 	if err != nil {
 		return nil, err
 	}

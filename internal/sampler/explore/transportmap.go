@@ -40,6 +40,7 @@ type attempt struct {
 	// Ends, Leaders and Unsettled are those of transportmap.Result and transportmap.Refusal.
 	Ends, Leaders [][]float64
 	Unsettled     bool
+	refusedAfter  int               // gradients
 	fitted        *transportmap.Map // nil unless it has passed its checks
 }
 
@@ -58,7 +59,7 @@ func (e *Explorer) FitMap() (err error) {
 		e.endSpeculation()
 	}
 	if made == nil {
-		if made, err = e.attemptMap(e.firstStarts); err != nil {
+		if made, err = e.attemptMap(e.firstStarts, 0); err != nil {
 			return err
 		}
 	}
@@ -75,8 +76,9 @@ func (e *Explorer) FitMap() (err error) {
 }
 
 // attemptMap makes that attempt, and leaves the explorer unchanged. Any failure of it is a refusal, since NUTS may well work where
-// the fit could not even be compiled. UnlessFailed takes out those that are this machine's.
-func (e *Explorer) attemptMap(starts pilotStarts) (*attempt, error) {
+// the fit could not even be compiled. UnlessFailed takes out those that are this machine's. Its earlier pilots have spent
+// some gradients.
+func (e *Explorer) attemptMap(starts pilotStarts, spent int) (*attempt, error) {
 	defer concurrent.Stage("fit")()
 	made := &attempt{}
 	fit := &made.Fit
@@ -101,6 +103,7 @@ func (e *Explorer) attemptMap(starts pilotStarts) (*attempt, error) {
 		}
 		if err = starts(&o, fit); err == nil {
 			o.Progress = e.showPilot()
+			o.BlockBudget = func(stiffness float64) int { return e.BlockBudget(stiffness) - spent }
 			defer pass.Relay(e.Given.Context, "")
 			_, made.Candidates, err = block.Fit(e.Given.Context, run, e.cut, o)
 		}
@@ -108,6 +111,7 @@ func (e *Explorer) attemptMap(starts pilotStarts) (*attempt, error) {
 	})
 	if refusal := (*transportmap.Refusal)(nil); errors.As(fit.Reason, &refusal) {
 		made.Leaders, made.Unsettled = refusal.Leaders, refusal.Unsettled
+		made.refusedAfter = refusal.Gradients
 		fit.HasLeaders = len(refusal.Leaders) > 0
 	}
 	wasAskedFor := e.Given.Kernel != plan.KernelAuto && !e.Attempt.IsBlockMap()

@@ -324,6 +324,25 @@ func TestCostlyBlockMap(t *testing.T) {
 	}
 }
 
+// TestBlockBudget: a slow model's pilots get a tenth of a default run of NUTS, and a quick model's far more.
+func TestBlockBudget(t *testing.T) {
+	budget := func(stiffness float64, edits ...edit) int {
+		truth, cfg := world(all(parameters(0, 8000), effects, all(edits...)))
+		p, _, _ := decide(cfg, truth)
+		return p.BlockBudget(stiffness)
+	}
+	slow := rows(5_000_000)
+	if plain, stiff := budget(10, slow), budget(500, slow); plain != 800*nutsMaxSteps || stiff != 800*500 {
+		t.Errorf("the budgets are %d, and %d if it is stiff", plain, stiff)
+	}
+	if named := budget(10, slow, set("kernel", "split")); named < 1e9 {
+		t.Errorf("a named kernel has the budget %d", named)
+	}
+	if quick := budget(10, parameters(0, 100), rows(500)); quick < 500_000 {
+		t.Errorf("a quick model has the budget %d", quick)
+	}
+}
+
 // TestSingleChain checks a client of CmdStan, whose own R-hat needs dispersed chains if there are several modes.
 func TestSingleChain(t *testing.T) {
 	for m, want := range map[Modes]string{OneOptimum: "split", DominantMode: "split", SeveralModes: "nuts"} {

@@ -71,6 +71,11 @@ const (
 	// Higher: no case; a refused map can already be most of a quick model's run (ADR 0076).
 	negligibleSeconds, smallFit = 1, 11_000
 
+	// The pilots of a block map may take quickPilotSeconds in any case. A resource bound.
+	// Lower: a multilevel mixture needs three pilots, and 60,000 gradients.
+	// Higher: no case.
+	quickPilotSeconds = 30
+
 	// A gradient takes about boundShare of its bound. A fit adds fitSeconds, and fitElementSeconds per parameter.
 	// Estimates, with no case on either side.
 	boundShare, fitSeconds, fitElementSeconds = 0.25, 15e-6, 5e-8

@@ -73,11 +73,12 @@ func (c *fitter) advance(work int) {
 var (
 	errDisagree = errors.New("the pilot chains did not agree")
 	errSeparate = fmt.Errorf("%w, and ended far apart", errDisagree)
+	errBudget   = errors.New("its pilot has taken a tenth of the gradients that NUTS would")
 	errPoorMap  = fmt.Errorf("the map needs more than %d leapfrog steps per draw", maxSteps)
 )
 
 // Fit fits and checks the block map of a run in f64. It returns a Refusal if there is no good one, and in either case what
-// the audit should know of its pilot chains. Its schedule bounds the gradients, so it has no budget.
+// the audit should know of its pilot chains.
 func Fit(ctx context.Context, run *bundle.Reduced, cut *structure.Cut, o transportmap.Options) (_ *transportmap.Result, _ []audit.Candidate, err error) {
 	polar, err := polarStructure(run)
 	if err != nil {
@@ -127,10 +128,10 @@ func Fit(ctx context.Context, run *bundle.Reduced, cut *structure.Cut, o transpo
 	return r, candidates, err
 }
 
-// refuse returns the refusal of a pilot, with a survey of its chains unless it had none or its steps are costly.
+// refuse returns the refusal of a pilot, with a survey of its chains unless it had none or can't afford one.
 func (c *fitter) refuse(reason error, toModel conversion) *transportmap.Refusal {
 	r := &transportmap.Refusal{Reason: reason}
-	if c.survey == nil && c.stages != nil && (c.fit == nil || !c.isCostly()) {
+	if c.survey == nil && c.stages != nil && (c.fit == nil || !c.isCostly()) && c.roundsLeft() > 0 {
 		c.survey = c.takeSurvey(c.chains.TooSlow())
 	}
 	if c.survey != nil {
@@ -160,6 +161,9 @@ func (c *fitter) tune() (*transportmap.Result, error) {
 				return nil, err
 			}
 		}
+		if c.roundsLeft() <= 0 {
+			return nil, errBudget
+		}
 		if p.rescues {
 			if err := c.rescue(); err != nil {
 				return nil, err
@@ -167,12 +171,12 @@ func (c *fitter) tune() (*transportmap.Result, error) {
 		}
 	}
 	r, refusal := c.check(mixingRounds)
-	if (refusal != errDisagree && refusal != errFarMass) || c.isCostly() {
+	again := schedule[len(schedule)-1]
+	if (refusal != errDisagree && refusal != errFarMass) || c.isCostly() || c.roundsLeft() < 2*again.rounds+thoroughRounds {
 		return r, refusal
 	}
 	// The chains may only mix slowly, or have met a tail since the last fit. NUTS would then do worse than a better map.
 	c.thorough = true
-	again := schedule[len(schedule)-1]
 	again.draws = keptRounds * pilot.Width
 	again.steps = maxSteps
 	c.adapt(again)
@@ -180,10 +184,25 @@ func (c *fitter) tune() (*transportmap.Result, error) {
 		return nil, refusal
 	}
 	c.adapt(again)
-	if r, err := c.check(secondMixingRounds); err == nil || errors.Is(err, errDisagree) {
+	if r, err := c.check(min(secondMixingRounds, c.roundsLeft())); err == nil || errors.Is(err, errDisagree) {
 		return r, err
 	}
 	return nil, refusal
+}
+
+// roundsLeft returns how many more rounds the budget allows. Measuring the stiffness takes gradients, so it waits until the
+// budget without it runs short.
+func (c *fitter) roundsLeft() int {
+	if c.budget == nil || c.fit == nil || len(c.chains.Window) < pilot.Width || c.Err != nil {
+		return math.MaxInt
+	}
+	within := func(stiffness float64) int {
+		return int(float64(c.budget(stiffness)-c.Count) / (pilot.Width * min(c.chains.Steps(), maxSteps)))
+	}
+	if rounds := within(0); rounds >= secondMixingRounds {
+		return rounds
+	}
+	return within(c.stiffness(vec.Random{Stream: c.Fold(0)}))
 }
 
 // freeze ends the adaptation.

@@ -45,12 +45,13 @@ type fitter struct {
 	far       []audit.Candidate                // the latest farMasses
 	survey    *survey                          // nil unless it has ended the pilot
 	afford    func(*transportmap.Result) error // Options.Afford
+	budget    func(stiffness float64) int      // Options.BlockBudget
 	progress  func(share float64)              // Options.Progress
 	done      int                              // the work so far: see advance
 }
 
 func newFitter(model *cutModel, run *bundle.Reduced, o transportmap.Options) *fitter {
-	c := &fitter{cutModel: model, run: run, afford: o.Afford, progress: o.Progress, inModes: o.InModes, thorough: o.Thorough}
+	c := &fitter{cutModel: model, run: run, afford: o.Afford, budget: o.BlockBudget, progress: o.Progress, inModes: o.InModes, thorough: o.Thorough}
 	for _, position := range o.Starts {
 		c.given = append(c.given, model.polar.fromModel(slices.Clone(position)))
 	}

@@ -94,3 +94,21 @@ func TestProgress(t *testing.T) {
 		t.Errorf("the shares are %.2f; error %v", shares, err)
 	}
 }
+
+// TestBudget: a pilot ends with the phase that exceeds its budget, unless the posterior is stiff enough to raise that.
+func TestBudget(t *testing.T) {
+	run, o := mapCases["correlated slopes"].run(), testmodels.MapOptions(1)
+	whole, _, err := fit(t, run, o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	o.BlockBudget = func(float64) int { return whole.Gradients / 3 }
+	_, candidates, err := fit(t, run, o)
+	if refusal, ok := errors.AsType[*transportmap.Refusal](err); !ok || !errors.Is(err, errBudget) || refusal.Gradients > 2*whole.Gradients/3 || len(candidates) == 0 {
+		t.Errorf("a whole fit takes %d gradients. With a third: %+v, and %d candidates", whole.Gradients, refusal, len(candidates))
+	}
+	o.BlockBudget = func(stiffness float64) int { return int(stiffness * float64(whole.Gradients)) }
+	if r, _, err := fit(t, run, o); err != nil || r.StepSize != whole.StepSize {
+		t.Errorf("with a budget that the stiffness raises: %v", err)
+	}
+}
