@@ -43,6 +43,7 @@ def parse() -> Options:
     add("--out", type=Path, default="bench/out/gpu", help="the directory of records and logs")
     add("--engine", choices=["xla:cuda", "xla:cpu"], default="xla:cuda", help="the peers use the same platform")
     add("--tiny", action="store_true", help="small data and short runs, to test the benchmark itself")
+    add("--size", type=float, default=1.0, help="step and fit: the share of each model's rows and levels")
     add("--only", type=pattern, default="", metavar="REGEX", help="run the cases whose names contain a match")
     add("--seconds", type=positive, default=450, help="the time within which the part ends")
     add("--jobs", type=positive, default=len(os.sched_getaffinity(0)), help="cases that run or are prepared at once")

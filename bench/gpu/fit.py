@@ -1,4 +1,4 @@
-"""The part `fit`: whole fits by drey on the engine, on wasm and with --engine auto, and by NumPyro and BlackJAX."""
+"""The part `fit`: whole fits by drey on the engine, on wasm and with --engine auto, and by its peers."""
 
 import json
 import math
@@ -21,16 +21,20 @@ from bench.tall import simulate
 TABLE = "mixed"  # a formula on Parquet files, which only drey fits
 TABLE_ROWS = 10_000_000
 MAIN_MODELS = ("tennis", "crossed", "logistic", "irt", "gp", "conjoint")
-UNIT_MODELS = ("irt_2pl", "gene_counts", "conjoint_mnl", "dynamic_skill", "matrix_factorisation", "geo_mmm")
+UNIT_MODELS = tuple(runs.GLOBAL_SITES)
 OTHER_MODELS = ("schools", "sparse", "volatility", "hmm", "wide")
+
+STOP = ["--stop-ess=400", "--stop-rhat=1.01"]  # the peers' rule, but for every parameter that is saved
 
 # drey's tools, with their flags besides the engine.
 DREY_TOOLS: dict[str, list[str]] = {
     "drey": [],
-    "drey:stop": ["--stop-ess=400", "--stop-rhat=1.01"],  # the peers' rule, but for every parameter
+    "drey:stop": STOP,
     "drey:many": ["--chains=auto"],
     "auto": [],
     "wasm": [],
+    "wasm:stop": STOP,
+    "wasm:nuts": [*STOP, "--kernel=nuts"],
 }
 
 # The peers' settings. With XLA's loops in CUDA graphs a step of each large model was about as fast or faster.
@@ -41,6 +45,13 @@ PEER_SETTINGS: dict[str, Record] = {
     "long": {"precision": "f64", "chains": 4, "warmup": 1000},
 }
 PEER_TOOLS = tuple(f"{library}:{name}" for name in PEER_SETTINGS for library in ("numpyro", "blackjax"))
+
+# The peers on the machine's cores, whatever the engine. nutpie has its default warmup, and computes in f64 only.
+CORE_SETTINGS: dict[str, Record] = {
+    "numpyro:cores": {"precision": "f32", "chains": 4, "warmup": 200, "threads": True},
+    "numpyro:cores64": {"precision": "f64", "chains": 4, "warmup": 200, "threads": True},
+    "nutpie:cores": {"precision": "f64", "chains": 4, "warmup": 400, "threads": True},
+}
 MOST_PEER_DRAWS = 10_000
 TINY_LENGTH = 100  # of warmup, and of the draws
 
@@ -76,11 +87,13 @@ def model_arguments(task: Task, name: str) -> list[object]:
 
 
 def prepare_drey(fit: Fit, task: Task) -> Measurement:
-    engine = task.options.engine if fit.tool.startswith("drey") else fit.tool
+    engine = task.options.engine if fit.tool.startswith("drey") else fit.tool.partition(":")[0]
     directory = task.directory / "run"
     cache = fit.cache_directory(task.session)
     flags = [*DREY_TOOLS[fit.tool], *task.options.drey_flags]
-    task.facts |= fit._asdict() | {"limit_seconds": task.options.limit, "flags": flags}
+    if STOP[0] in flags and fit.model in UNIT_MODELS:
+        flags.append("--save=" + ",".join(runs.GLOBAL_SITES[fit.model]))
+    task.facts |= fit._asdict() | {"limit_seconds": task.options.limit, "flags": flags, "size": runs.model_size(task)}
     lengths = [f"--warmup={TINY_LENGTH}", f"--draws={TINY_LENGTH}"] if task.options.tiny else []
     command = ["run", *model_arguments(task, fit.model), f"--engine={engine}", f"--seed={fit.seed}", *lengths, *flags]
     command += ["--json", "--progress=json", "--out", directory]
@@ -99,22 +112,26 @@ def prepare_drey(fit: Fit, task: Task) -> Measurement:
         run = runs.description(directory, summary["engine"] if engine == "auto" else engine)
         task.facts["step_precision"] = run["settings"].get("step_precision")
         task.facts["choices"] = {choice["topic"]: choice["reason"] for choice in run["plan"]["choices"]}
-        return lambda: task.facts.update(diagnose(runs.monitored(task, directory)))
+        return lambda: task.facts.update(diagnose(runs.monitored(task, directory, fit.model)))
 
     return measure
 
 
-def prepare_peer(fit: Fit, best: dict[tuple[str, int], float], task: Task) -> Measurement:
-    """Leaves a process waiting with its data. `best` has the peers' least converged time for each model and seed."""
+def prepare_peer(fit: Fit, best: dict[tuple[str, int, bool], float], task: Task) -> Measurement:
+    """Leaves a process waiting with its data. `best` has the peers' least converged time for each contest."""
     library, name = fit.tool.split(":")
-    settings = PEER_SETTINGS[name] | {"most_draws": MOST_PEER_DRAWS}
+    settings = (CORE_SETTINGS.get(fit.tool) or PEER_SETTINGS[name]) | {"size": runs.model_size(task)}
+    settings |= {"most_draws": MOST_PEER_DRAWS}
     if task.options.tiny:
         settings |= {"warmup": TINY_LENGTH, "most_draws": TINY_LENGTH}
-    limit = min(task.options.limit, best.get((fit.model, fit.seed), math.inf))  # a slower setting is of no interest
+    contest = (fit.model, fit.seed, fit.tool in CORE_SETTINGS)
+    limit = min(task.options.limit, best.get(contest, math.inf))  # a slower setting is of no interest
     task.facts |= fit._asdict() | settings | {"limit_seconds": limit}
-    options = settings | {"seed": fit.seed, "size": runs.model_size(task), "limit": limit}
+    options = settings | {"seed": fit.seed, "limit": limit}
     file = task.directory / "draws.npy"
     environment = peers.environment(task, library + peers.GRAPHS) | {"XLA_PYTHON_CLIENT_PREALLOCATE": "false"}
+    if fit.tool in CORE_SETTINGS:
+        environment = {"JAX_PLATFORMS": "cpu"}
     child = task.python("fit_peers", library, fit.model, file, json.dumps(options), environment=environment)
     child.wait_for(lambda: "ready" in child.output())
 
@@ -127,16 +144,15 @@ def prepare_peer(fit: Fit, best: dict[tuple[str, int], float], task: Task) -> Me
             return
         task.facts |= json.loads(last_line) | diagnose(np.load(file))
         if task.facts["converged"]:
-            best[fit.model, fit.seed] = task.facts["wall_seconds"]
+            best[contest] = task.facts["wall_seconds"]
 
     return measure
 
 
 def rounds(seeds: int) -> Iterator[Sequence[Fit]]:
     """Yields the fits that are prepared together, the most important first."""
-    tools = [*DREY_TOOLS, *PEER_TOOLS]
     for models in ((TABLE, *MAIN_MODELS), UNIT_MODELS, OTHER_MODELS):
-        for tool in tools:
+        for tool in [*DREY_TOOLS, *PEER_TOOLS, *(CORE_SETTINGS if models == UNIT_MODELS else ())]:
             fitted = [model for model in models if tool in DREY_TOOLS or model != TABLE]
             for seed in range(1, seeds + 1):
                 yield [Fit(model, tool, "cold", seed) for model in fitted]
@@ -144,7 +160,7 @@ def rounds(seeds: int) -> Iterator[Sequence[Fit]]:
 
 
 def measure(session: Session) -> None:
-    best: dict[tuple[str, int], float] = {}
+    best: dict[tuple[str, int, bool], float] = {}
     cases: dict[str, Preparation] = {yardstick.CASE: yardstick.prepare}  # compiled beside the first round's exports
     for fits in rounds(session.options.seeds):
         for fit in fits:

@@ -1,4 +1,4 @@
-"""Fits a model with NumPyro's or BlackJAX's NUTS and vectorised chains, until the monitored parameters have converged.
+"""Fits a model with the NUTS of NumPyro, BlackJAX or nutpie, until the monitored parameters have converged.
 
 Its arguments are the library, the model, the file for the monitored draws, and the other options as JSON. It builds the
 model and prints a line. Once its standard input is closed, it fits, and prints its progress as JSON after each batch of
@@ -7,6 +7,7 @@ draws. The time runs from data on the host to draws on the host, without the dia
 
 import importlib
 import json
+import os
 import signal
 import sys
 import time
@@ -16,19 +17,19 @@ from typing import Any
 import jax
 import numpy as np
 import numpyro
-from bench.gpu import models, runs
+from bench.gpu import fit_cores, models, runs
+from bench.gpu.fit_cores import BATCH, Batch, strongly_typed
 from bench.gpu.model_parts import Model
 from bench.runner import diagnostics
 from bench.runner.records import converged
 from numpyro.infer import NUTS
 from numpyro.infer.util import initialize_model
 
-BATCH = 50  # draws of each chain; it divides the warmup
 CHECK_GROWTH = 1.1  # of the draws between two checks, so a peer draws about 5 % more than it must
 
 
-def sample_numpyro(model: Model, key: Any, chains: int, warmup: int) -> Iterator[tuple[Any, Any, Any]]:
-    """Yields batches of the sites, the numbers of leapfrog steps and the divergences, each [draw, chain, ...].
+def sample_numpyro(model: Model, key: Any, chains: int, warmup: int) -> Iterator[Batch]:
+    """Yields the batches of vectorised chains.
 
     Unlike in MCMC.run, the data are arguments of the compiled program, so XLA spends no time on folding constants.
     """
@@ -43,12 +44,11 @@ def sample_numpyro(model: Model, key: Any, chains: int, warmup: int) -> Iterator
 
         def transition(state: Any, _: None) -> Any:
             state = kernel.sample(state, (), data)
-            return state, (constrain(state.z), state.num_steps, state.diverging)
+            return state, (constrain(state.z), {"leapfrogs": state.num_steps, "divergences": state.diverging})
 
         return jax.lax.scan(transition, state, length=BATCH)
 
-    # With weak types in the initial state, `advance` would be compiled twice.
-    state = jax.tree.map(lambda leaf: leaf.astype(leaf.dtype) if jax.typeof(leaf).weak_type else leaf, state)
+    state = strongly_typed(state)
     for _ in range(warmup // BATCH):
         state, _ = advance(state, data)
     while True:
@@ -56,7 +56,7 @@ def sample_numpyro(model: Model, key: Any, chains: int, warmup: int) -> Iterator
         yield batch
 
 
-def sample_blackjax(model: Model, key: Any, chains: int, warmup: int) -> Iterator[tuple[Any, Any, Any]]:
+def sample_blackjax(model: Model, key: Any, chains: int, warmup: int) -> Iterator[Batch]:
     """Yields what sample_numpyro does. Each chain has Stan's windowed adaptation, and NumPyro's initial point."""
     import blackjax
 
@@ -79,7 +79,8 @@ def sample_blackjax(model: Model, key: Any, chains: int, warmup: int) -> Iterato
         def transition(carry: Any, _: None) -> Any:
             key, step_key = jax.random.split(carry[0])
             state, info = kernel.step(step_key, carry[1])
-            return (key, state), (constrain(state.position), info.num_integration_steps, info.is_divergent)
+            counts = {"leapfrogs": info.num_integration_steps, "divergences": info.is_divergent}
+            return (key, state), (constrain(state.position), counts)
 
         return jax.lax.scan(transition, (key, state), length=BATCH)
 
@@ -94,13 +95,18 @@ def main(library: str, name: str, file: str, text: str) -> None:
     options = json.loads(text)
     numpyro.enable_x64(options["precision"] == "f64")
     jax.config.update("jax_default_matmul_precision", "highest")  # TF32 has too few bits for a log density
+    samplers = {"numpyro": sample_numpyro, "blackjax": sample_blackjax}
+    if options.get("threads"):
+        samplers = {"numpyro": fit_cores.sample_numpyro, "nutpie": fit_cores.sample_nutpie}
+        jax.config.update("jax_num_cpu_devices", options["chains"])
+        jax.config.update("jax_cpu_enable_async_dispatch", library != "nutpie")  # its threads compute for themselves
     importlib.import_module(library)
     model = models.build(name, options["size"])
-    sample = {"numpyro": sample_numpyro, "blackjax": sample_blackjax}[library]
+    sample = samplers[library]
     print("ready", flush=True)
     sys.stdin.read()
 
-    progress = {"wall_seconds": 0.0, "draws": 0, "leapfrogs": 0, "divergences": 0}
+    progress = {"wall_seconds": 0.0, "draws": 0}
     monitored = []
     checked = 0.0
     batches = None
@@ -108,22 +114,22 @@ def main(library: str, name: str, file: str, text: str) -> None:
         signal.setitimer(signal.ITIMER_REAL, max(options["limit"] - progress["wall_seconds"], 1e-6))
         began = time.perf_counter()
         batches = batches or sample(model, jax.random.key(options["seed"]), options["chains"], options["warmup"])
-        sites, steps, diverging = jax.device_get(next(batches))
+        sites, counts = jax.device_get(next(batches))
         progress["wall_seconds"] += time.perf_counter() - began
         signal.setitimer(signal.ITIMER_REAL, 0)
 
         progress["draws"] += BATCH
-        progress["leapfrogs"] += int(steps.sum())
-        progress["divergences"] += int(diverging.sum())
+        progress |= {key: progress.get(key, 0) + int(values.sum()) for key, values in counts.items()}
         print(json.dumps(progress), flush=True)
         by_chain = {site: np.swapaxes(values, 0, 1) for site, values in sites.items()}
-        monitored.append(runs.select(by_chain))
+        monitored.append(runs.select(by_chain, name))
         draws = np.concatenate(monitored, axis=1)
         if progress["draws"] >= CHECK_GROWTH * checked:
             checked = progress["draws"]
             if converged(diagnostics.diagnose(draws)):
                 break
     np.save(file, draws)
+    os._exit(0)  # nutpie's threads are still sampling
 
 
 if __name__ == "__main__":

@@ -65,6 +65,20 @@ def speed_ups(by_model: dict[str, list[Record]]) -> str:
     return table(["model", "drey, s", "with", "fastest peer, s", "with", "peers' settings tried", "speed-up"], rows)
 
 
+def on_cores(by_model: dict[str, list[Record]]) -> str:
+    rows = []
+    ratios = []
+    for model in fit.UNIT_MODELS:
+        runs = by_model.get(model, [])
+        drey, nuts = (least_time(runs, tool.__eq__) for tool in ("wasm:stop", "wasm:nuts"))
+        peer = least_time(runs, fit.CORE_SETTINGS.__contains__)
+        rows.append([f"`{model}`", drey, nuts, ratio_cell(nuts, drey), peer, peer.tool or NONE, ratio_cell(peer, drey)])
+        ratios.append((ratio(peer, drey), peer.is_bound))
+    is_bound = any(bound and not math.isnan(value) for value, bound in ratios)
+    rows.append(["geometric mean", *[""] * 5, "over " * is_bound + mean_ratio([value for value, _ in ratios])])
+    return table(["on the cores", "drey, s", "its NUTS, s", "speed-up", "fastest peer, s", "with", "speed-up"], rows)
+
+
 def choices(by_model: dict[str, list[Record]]) -> str:
     rows = []
     for model, runs in by_model.items():
@@ -96,4 +110,6 @@ def tables(cases: Sequence[Record]) -> list[str]:
             by_model.setdefault(case["model"], []).append(case)
     timed = [one for case in cases if case["case"] == yardstick.CASE for one in case.get("passes", [])]
     found = [speed_ups(by_model), choices(by_model)]
+    if any(case.get("tool") in fit.CORE_SETTINGS for case in cases):
+        found.append(on_cores(by_model))
     return [*found, passes(by_model.get("crossed", []), timed)] if timed else found

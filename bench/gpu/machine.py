@@ -57,7 +57,7 @@ def set_up(task: Task) -> None:
         **(describe_card(task) if is_cuda else {}),
         "cores": len(os.sched_getaffinity(0)),
         "python": platform.python_version(),
-        **{package: version(package) for package in ("jax", "numpyro", "blackjax", PLUGIN_PACKAGE)},
+        **{package: version(package) for package in ("jax", "numpyro", "blackjax", "nutpie", PLUGIN_PACKAGE)},
         "drey_digest": hashlib.sha256(task.options.drey.read_bytes()).hexdigest()[:12],
     }
     if sys.prefix != sys.base_prefix:

@@ -17,8 +17,19 @@ TINY_SIZE = 0.002  # of the models, with --tiny: 2,000 rows instead of a million
 SHARED_GPU = "--gpu-memory=0.1"
 
 
+# The identified global parameters of the models in unit_models.py. Only they are diagnosed.
+GLOBAL_SITES = {
+    "irt_2pl": ("mu_b", "sigma_a", "sigma_b"),
+    "gene_counts": ("mu", "sd_base", "sd_lfc", "sd_disp", "d0", "d1"),
+    "conjoint_mnl": ("mu", "tau", "L"),
+    "dynamic_skill": ("advantage", "sd_start", "sd_step"),
+    "matrix_factorisation": ("mu", "sd_noise", "sd_user", "sd_item", "sd_factor"),
+    "geo_mmm": ("decay", "half", "slope", "log_beta", "eta", "gamma", "sigma"),
+}
+
+
 def model_size(task: Task) -> float:
-    return TINY_SIZE if task.options.tiny else 1.0
+    return TINY_SIZE if task.options.tiny else task.options.size
 
 
 def program_file(task: Task, model: str) -> Path:
@@ -57,12 +68,11 @@ def sites(task: Task, run: object, *flags: str) -> dict[str, Array]:
     return draws
 
 
-def monitored(task: Task, run: Path) -> Array:
+def monitored(task: Task, run: Path, model: str = "") -> Array:
     """Returns the draws [chain, draw, parameter] of the parameters that the runner's suites also diagnose."""
-    return select(sites(task, run))
+    return select(sites(task, run), model)
 
 
-def select(draws: dict[str, Array]) -> Array:
-    """Returns those parameters of some sites. A model marks the sites that can't converge by their names."""
-    identified = {name: x for name, x in draws.items() if not name.startswith("unidentified_")}
-    return diagnostics.select(diagnostics.varying(identified))
+def select(draws: dict[str, Array], model: str) -> Array:
+    """Returns those parameters of a model's sites."""
+    return diagnostics.select(diagnostics.varying({name: draws[name] for name in GLOBAL_SITES.get(model, draws)}))

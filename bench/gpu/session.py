@@ -42,6 +42,7 @@ class Options:
     out: Path
     engine: str
     tiny: bool
+    size: float
     only: re.Pattern[str]
     seconds: float
     jobs: int

@@ -102,9 +102,9 @@ def matrix_factorisation(rng: Generator, size: float) -> Model:
     def model(user: Any, item: Any, y: Any) -> None:
         sd = {name: sample("sd_" + name, dist.HalfNormal(1)) for name in ("noise", "user", "item", "factor")}
         with plate("users", users):
-            by_user, u = sample("by_user", dist.Normal(0, sd["user"])), vector("unidentified_u", k)
+            by_user, u = sample("by_user", dist.Normal(0, sd["user"])), vector("u", k)
         with plate("items", items):
-            by_item, v = sample("by_item", dist.Normal(0, sd["item"])), vector("unidentified_v", k, sd["factor"])
+            by_item, v = sample("by_item", dist.Normal(0, sd["item"])), vector("v", k, sd["factor"])
         mean = sample("mu", dist.Normal(3, 2)) + by_user[user] + by_item[item] + (u[user] * v[item]).sum(-1)
         observe(dist.Normal(mean, sd["noise"]), y)
 

@@ -16,7 +16,7 @@ from bench.gpu.session import Options, Session
 class SessionTest(unittest.TestCase):
     def setUp(self):
         self.out = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        fixed = {"engine": "xla:cpu", "tiny": True, "seconds": 600, "limit": 1, "seeds": 1, "drey_flags": []}
+        fixed = {"engine": "xla:cpu", "tiny": True, "size": 1, "seconds": 600, "limit": 1, "seeds": 1, "drey_flags": []}
         options = Options(part="right", drey=Path("drey"), out=self.out, only=re.compile(""), jobs=1, **fixed)
         self.session = Session(options, self.out / "scratch", time.monotonic())
 
