@@ -54,7 +54,7 @@ func TestPluginLeavesWasmAlone(t *testing.T) {
 	t.Setenv("HOME", t.TempDir())
 	t.Setenv(plugin.DirVariable, "")
 	t.Setenv("CUDA_VISIBLE_DEVICES", "")
-	m := groupedModel(t, 100_000)
+	m := groupedModel(t, 500_000)
 	run := func(named string) ([]float64, store.Run) {
 		t.Setenv(plugin.Variable, named)
 		cfg := localtest.Config(7)

@@ -198,6 +198,9 @@ func (c *cut) touches(v tensor.Value, rows int, seen map[*tensor.Node]bool) bool
 	return slices.ContainsFunc(n.Inputs(), func(x tensor.Value) bool { return c.touches(x, rows, seen) })
 }
 
+// HasSplines reports whether the sum of a cut looks any up.
+func HasSplines(c *Cut) bool { return len(c.cut.splines) > 0 }
+
 // findSums finds the sums over the given number of rows and the nodes inside them.
 func (c *cut) findSums(rows int) error {
 	*c = cut{source: c.source, f: c.f, rows: rows, holds: map[*tensor.Node]bool{}, inside: map[*tensor.Node]rowNode{}, streamed: c.streamed}

@@ -164,6 +164,7 @@ type Separation struct {
 	Rows        int
 	Inputs      int     // values through which the rows depend on the parameters
 	RestSeconds float64 // GradientSeconds of the rest
+	Splines     bool    // a pass looks some up, where a chain reads their bases
 }
 
 // Expansion is the outcome of an attempt to replace the rows by a Taylor expansion, or by a subsample.

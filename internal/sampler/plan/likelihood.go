@@ -94,7 +94,7 @@ func (p *Plan) sharesRows() (share bool, why string, err error) {
 		return asked == Yes, "share_rows was given", nil
 	case f.OutOfCore:
 		return true, "the rows do not fit in memory", nil
-	case p.lanesPay() && minRowsShare*s.RestSeconds <= f.GradientSeconds:
+	case p.lanesPay() && p.lanesBeatChains(s):
 		return true, "the chains move in step, as the vector lanes of each pass", nil
 	case !p.sharingPays():
 		return false, "a gradient is too quick to split, or stays one program", nil

@@ -174,7 +174,7 @@ var cases = []struct {
 	{"too many besides the effects", all(parameters(50_000, 3), fewEffects, rows(60_000), twoModes), "nuts, all rows, low-rank-diag, 1000", "structure audit map placement"},
 
 	// Many rows.
-	{"many rows", all(regression, rows(150_000)), "split, shared rows, unit, 4, map", "structure audit map separation"},
+	{"many rows", all(regression, rows(150_000)), "split, all rows, unit, 4, map", "structure audit map separation"},
 	{"very many rows", all(regression, rows(1e6)), "split, shared rows, unit, 4, map", "structure audit map separation"},
 	{"many rows, no map", all(regression, rows(150_000), refused), "surrogate, Taylor surrogate, dense, 1000", "structure audit map separation expansion"},
 	{"many rows, two modes", all(regression, rows(1e6), twoModes), "nuts, shared rows, dense-grad, 1000", "structure audit map placement separation"},

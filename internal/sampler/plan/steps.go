@@ -65,6 +65,13 @@ func (p *Plan) lanesPay() bool {
 	return !p.Facts.CustomGradient || isPilotedByPasses
 }
 
+// lanesBeatChains completes lanesPay once the rows are separated. On a CPU, a chain sums its own sorted rows in half to two
+// thirds of a lane's time, unless the lanes look splines up. Other rows are shared only if they are worth dividing among workers.
+func (p *Plan) lanesBeatChains(s *Separation) bool {
+	seconds := p.Facts.GradientSeconds
+	return minRowsShare*s.RestSeconds <= seconds && (s.Splines || p.deviceHoldsRows() || seconds >= pass.MinSharedSeconds)
+}
+
 // MayStepInF32 reports whether the fit of a map must supply MapFit.Forces.
 func (p *Plan) MayStepInF32() bool {
 	c, f := &p.given, &p.Facts

@@ -17,7 +17,7 @@ func TestSteps(t *testing.T) {
 	holdsRows := func(f *Facts, _ *Config) { f.HoldsRows = true }
 	imported := func(f *Facts, _ *Config) { f.CustomGradient = true }
 	coreset := func(f *Facts, _ *Config) { f.Structure.Tall = true }
-	wide := func(f *Facts, _ *Config) { f.DataBytes = 112 * int64(f.Rows) }
+	wide := func(f *Facts, _ *Config) { f.DataBytes, f.Separation.Splines = 112*int64(f.Rows), true }
 	for name, c := range map[string]struct {
 		model edit
 		want  string
@@ -26,6 +26,8 @@ func TestSteps(t *testing.T) {
 		"one chain":                   {all(tall, set("chains", 1)), "shared rows, f32, thin 1"},
 		"few rows a level":            {all(crossed, rows(manyRows)), "all rows, , thin 1"},
 		"wide rows":                   {all(crossed, rows(70_000), wide), "shared rows, f32, thin 2"},
+		"quick rows":                  {all(crossed, rows(400_000)), "all rows, , thin 1"},
+		"quick rows on a device":      {all(crossed, rows(400_000), onXLA, holdsRows), "shared rows, f32, thin 1"},
 		"few wide rows":               {all(parameters(1000, 4), checked(ForceCheck{}), rows(30_000), wide), "all rows, , thin 2"},
 		"few rows":                    {all(crossed, rows(20_000)), "all rows, , thin 2"},
 		"few, asked for":              {all(crossed, rows(20_000), set("share-rows", Yes)), "shared rows, f32, thin 2"},

@@ -39,7 +39,12 @@ func (b *builder) separateRows() error {
 		b.separated, err = base.Outside(cut, min(cut.Rows, pass.ShardRows))
 	}
 	if b.facts.Separation = (&plan.Separation{Obstacle: err}); err == nil {
-		b.facts.Separation = &plan.Separation{Rows: cut.Rows, Inputs: cut.Values.Out[0].Shape[0], RestSeconds: b.facts.Loops.Estimate(b.separated.LogDensity).Seconds}
+		b.facts.Separation = &plan.Separation{
+			Rows:        cut.Rows,
+			Inputs:      cut.Values.Out[0].Shape[0],
+			RestSeconds: b.facts.Loops.Estimate(b.separated.LogDensity).Seconds,
+			Splines:     reduce.HasSplines(cut),
+		}
 	} else if b.facts.OutOfCore && !errors.As(err, new(*reduce.Obstacle)) {
 		return err // the rows could not be read, or are invalid
 	}
