@@ -71,6 +71,23 @@ func smoothCounts(c *model.Context, d numbers) {
 	c.Plate("n", n).Observe("y", dist.Poisson(c.Sample("mu", dist.Normal(1.5, 0.5)).Add(smooth).Exp()), d.Y)
 }
 
+// With so many steps, each unit's random walk gets a block of its own.
+const walkTimes, walkUnits = 20, 67
+
+// matchesOfWalks observes the difference between each state of a walk and those of the next few units.
+func matchesOfWalks(c *model.Context, d numbers) {
+	start := c.Plate("unit", walkUnits).Sample("start", dist.Normal(0, 1)).Mul(c.Sample("omega", dist.LogNormal(0, 0.3)))
+	steps := c.Plate("step", (walkTimes-1)*walkUnits).Sample("theta", dist.Normal(0, 1)).Mul(c.Sample("tau", dist.LogNormal(-1.5, 0.3)))
+	states := tensor.Concat(0, start, steps).Reshape(walkTimes, walkUnits).Cumsum(0).Reshape(walkTimes * walkUnits)
+	var home, away []int32
+	for i := range int32(d.Y.Dim(0)) {
+		state, offset := i%(walkTimes*walkUnits), 1+i/walkUnits%(walkUnits-1)
+		home, away = append(home, state), append(away, state-state%walkUnits+(state+offset)%walkUnits)
+	}
+	mean := c.Sample("mu", dist.Normal(0, 1)).Add(states.Take(home, 0)).Sub(states.Take(away, 0))
+	c.Plate("n", d.Y.Dim(0)).Observe("y", dist.Normal(mean, 2), d.Y)
+}
+
 // planWithBlockMap returns the plan of a stored run with a block map, or nil if that is refused. A new run would try the
 // other map first.
 func planWithBlockMap(m *model.Model) (*prepared.Sampler, error) {
@@ -120,6 +137,23 @@ func TestBlockMap(t *testing.T) {
 				t.Errorf("ranks are not uniform: p = %.3g", p)
 			}
 		})
+	}
+}
+
+// TestLooseBlocks has fewer simulations still, since each has 1,340 effects.
+func TestLooseBlocks(t *testing.T) {
+	if !thorough() {
+		t.Skip("skipped: make sbc has it")
+	}
+	t.Parallel()
+	c := Case{
+		Model:       bind(t, "walks", matchesOfWalks, model.Data{"y": make([]float64, 3*walkTimes*walkUnits)}),
+		Quantities:  quantities("mu", "tau", "omega", "theta[0]"),
+		Plan:        planWithBlockMap,
+		Simulations: *simulations / 8,
+	}
+	if p := calibrateMap(t, c); p < uniformLevel {
+		t.Errorf("ranks are not uniform: p = %.3g", p)
 	}
 }
 
