@@ -74,7 +74,7 @@ func (e *Explorer) settle(made *attempt) (_ *attempt, err error) {
 		if starts == nil || pilots == maxPilots {
 			return made, nil
 		}
-		spent += made.Fit.Gradients + made.refusedAfter
+		spent += max(made.Fit.Gradients, made.RefusedAfter) // a map that doesn't pay has both
 		if made, err = e.attemptMap(starts, spent); err != nil {
 			return nil, err
 		}

@@ -40,7 +40,7 @@ type attempt struct {
 	// Ends, Leaders and Unsettled are those of transportmap.Result and transportmap.Refusal.
 	Ends, Leaders [][]float64
 	Unsettled     bool
-	refusedAfter  int               // gradients
+	RefusedAfter  int               // gradients
 	fitted        *transportmap.Map // nil unless it has passed its checks
 }
 
@@ -111,7 +111,7 @@ func (e *Explorer) attemptMap(starts pilotStarts, spent int) (*attempt, error) {
 	})
 	if refusal := (*transportmap.Refusal)(nil); errors.As(fit.Reason, &refusal) {
 		made.Leaders, made.Unsettled = refusal.Leaders, refusal.Unsettled
-		made.refusedAfter = refusal.Gradients
+		made.RefusedAfter = refusal.Gradients
 		fit.HasLeaders = len(refusal.Leaders) > 0
 	}
 	wasAskedFor := e.Given.Kernel != plan.KernelAuto && !e.Attempt.IsBlockMap()

@@ -62,24 +62,21 @@ func (p *Plan) hostSeconds(gradientSeconds float64) float64 {
 }
 
 // AffordsBlockMap returns an error if the steps of a block map would take its pilot beyond the budget. The arguments are early
-// estimates of MapFit.Seconds and MapFit.Stiffness.
+// estimates of MapFit.Seconds and MapFit.Stiffness. A stiff posterior raises the budget, since NUTS takes longer on it.
 func (p *Plan) AffordsBlockMap(seconds, stiffness float64) error {
-	return unless(!p.auto() || blockGradients*seconds < p.stiffBudget(stiffness)*p.Facts.GradientSeconds,
+	gradients := max(float64(p.MapBudget), attemptShare*DefaultConfig().transitions()*stiffness)
+	return unless(!p.auto() || blockGradients*seconds < gradients*p.Facts.GradientSeconds,
 		"its pilot would take more than a tenth of the time of NUTS")
 }
 
-// stiffBudget is MapBudget, which a stiff posterior raises, since NUTS takes longer on it.
-func (p *Plan) stiffBudget(stiffness float64) float64 {
-	return max(float64(p.MapBudget), attemptShare*DefaultConfig().transitions()*stiffness)
-}
-
-// BlockBudget returns the gradients that all pilots of an attempt at a block map may take, given MapFit.Stiffness.
+// BlockBudget returns the gradients that all pilots of an attempt at a block map may take, given MapFit.Stiffness. It is that
+// of a default run, so that an extended run has the draws of a longer one.
 func (p *Plan) BlockBudget(stiffness float64) int {
 	if !p.auto() {
 		return math.MaxInt32
 	}
 	quick := p.Facts.Loops.Affordable(quickPilotSeconds, p.hostSeconds(p.Facts.GradientSeconds))
-	return max(quick, int(min(p.stiffBudget(stiffness), math.MaxInt32)))
+	return max(quick, int(min(attemptShare*DefaultConfig().transitions()*max(p.nutsSteps(), stiffness), math.MaxInt32)))
 }
 
 // StepSeconds returns the time of a leapfrog step of a pack of chains on an engine.

@@ -335,6 +335,9 @@ func TestBlockBudget(t *testing.T) {
 	if plain, stiff := budget(10, slow), budget(500, slow); plain != 800*nutsMaxSteps || stiff != 800*500 {
 		t.Errorf("the budgets are %d, and %d if it is stiff", plain, stiff)
 	}
+	if short := budget(10, slow, set("chains", 1)); short != 800*nutsMaxSteps {
+		t.Errorf("a single chain has the budget %d", short)
+	}
 	if named := budget(10, slow, set("kernel", "split")); named < 1e9 {
 		t.Errorf("a named kernel has the budget %d", named)
 	}

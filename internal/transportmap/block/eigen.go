@@ -16,7 +16,9 @@ import (
 // population structure in model organism association mapping"). The map draws y = V⁻¹x.
 //
 // A further non-centred site has a scale of its own. Its x is rescaled so that its second effect follows the first site's scale.
-// The likelihood's part is then exact, and only that site's prior is not.
+// The likelihood's part is then exact, and only that site's prior is not. Where the prior dominates, that would make a funnel, so
+// the factor is raised to the likelihood's share of the precision (Papaspiliopoulos, Roberts & Sköld 2003, "Non-centered
+// parameterisations for hierarchical models and data augmentation").
 
 var eigenPartNames = [2]string{"first_part", "second_part"}
 
@@ -66,7 +68,8 @@ func (q *quadratic) eigenParts(s *blockStage) (p eigenParts) {
 type rotation struct {
 	vectors, inverse [][]float64 // Vᵀ and V⁻ᵀ
 	// For each part: the eigenvalues, the gradient at x = 0, and the coupling to each earlier slot.
-	parts [2][][]float64
+	parts    [2][][]float64
+	centring []float64 // for each column, the second part's share of its precision
 }
 
 // addEigenArrays adds the arrays of all blocks, which are interleaved like the stage's columns.
@@ -94,7 +97,11 @@ func (q *quadratic) addEigenArrays(s *blockStage, curvatures [][]float64, add fu
 	}
 	add("offsets", vec.Vector(q.offsets[s.first:][:len(s.rows)*s.blocks()]))
 	if parts.rescales() {
-		add("ratios", vec.Vector(vec.Scale(vec.Permuted(q.factors, parts.own), 1/q.factors[parts.factors[1]])))
+		centring := make([]float64, len(s.columns))
+		for _, r := range rotations {
+			vec.AddScaled(centring, 1/float64(len(rotations)), r.centring)
+		}
+		add("ratios", vec.Matrix([][]float64{vec.Scale(vec.Permuted(q.factors, parts.own), 1/q.factors[parts.factors[1]]), centring}))
 	}
 }
 
@@ -112,6 +119,9 @@ func (q *quadratic) rotate(s *blockStage, parts eigenParts, g int, w []float64) 
 		precisions[p] = vec.Scale(precisionOf(designs[p], w, m), vec.Square(factor))
 	}
 	l := vec.Plus(precisions[0], 1, precisions[1])
+	for i := range n {
+		r.centring = append(r.centring, precisions[1][i*(n+1)]/l[i*(n+1)])
+	}
 	lanes.Factor(l, n)
 	whitened := slices.Collect(slices.Chunk(precisions[0], n))
 	forwardSubstitute(l, whitened)
@@ -179,9 +189,10 @@ func (t *blockTracer) eigenBlock(s *blockStage, array func(string) tensor.Value,
 	x, rotated, logDet := timesEach(s, linear.Mul(sd).Add(in).Mul(sd), array("vectors")), in, sd.Log().Sum()
 	if parts.rescales() {
 		n := len(s.columns)
-		ratios := array("ratios").Mul(t.factors.At(int(parts.factors[1]))).Div(t.factors.Take(vec.Integers(parts.own), 0))
-		each := ratios.Reshape(n, 1).BroadcastTo(n, s.blocks()).Reshape(s.size())
-		x, rotated, logDet = x.Mul(each), in.Div(each), logDet.Add(ratios.Abs().Log().Sum().Mul(float64(s.blocks())))
+		ratios := array("ratios").At(0).Mul(t.factors.At(int(parts.factors[1]))).Div(t.factors.Take(vec.Integers(parts.own), 0))
+		logs := ratios.Abs().Log().Mul(array("ratios").At(1))
+		each := logs.Exp().Reshape(n, 1).BroadcastTo(n, s.blocks()).Reshape(s.size())
+		x, rotated, logDet = x.Mul(each), in.Div(each), logDet.Add(logs.Sum().Mul(float64(s.blocks())))
 	}
 	out := x
 	if t.inverse {

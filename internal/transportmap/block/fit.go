@@ -73,7 +73,7 @@ func (c *fitter) advance(work int) {
 var (
 	errDisagree = errors.New("the pilot chains did not agree")
 	errSeparate = fmt.Errorf("%w, and ended far apart", errDisagree)
-	errBudget   = errors.New("its pilot has taken a tenth of the gradients that NUTS would")
+	errBudget   = errors.New("its pilot has taken over a tenth of the gradients that NUTS would")
 	errPoorMap  = fmt.Errorf("the map needs more than %d leapfrog steps per draw", maxSteps)
 )
 
@@ -161,7 +161,7 @@ func (c *fitter) tune() (*transportmap.Result, error) {
 				return nil, err
 			}
 		}
-		if c.roundsLeft() <= 0 {
+		if i < len(schedule)-1 && c.roundsLeft() <= 0 {
 			return nil, errBudget
 		}
 		if p.rescues {

@@ -69,6 +69,7 @@ func (b *cutModel) leak(at *probePoint, rows [][]int32) float64 {
 		return 0
 	}
 	effects, moves := slices.Clone(at.effects), b.Signs(len(rows[0]))
+	moves[0], moves[1] = 1, -1 // neither half may be empty
 	for _, row := range rows {
 		for g, sign := range b.Signs(len(row)) {
 			effects[row[g]] += float64(max(moves[g], 0) * sign * at.steps[row[g]])

@@ -50,10 +50,10 @@ func observeMatches(c *model.Context, states tensor.Value) {
 // TestLooseUnits has sites that are just too large for one block.
 func TestLooseUnits(t *testing.T) {
 	for name, b := range map[string]struct {
-		model        func(c *model.Context)
-		form         stageForm
-		times, units int
-		exact        bool
+		model          func(c *model.Context)
+		form           stageForm
+		effects, units int
+		exact          bool
 	}{
 		"long series": {func(c *model.Context) {
 			observeStates(c, walks(c, 20, 67), c.Sample("sigma", dist.LogNormal(0, 0.3)))
@@ -65,13 +65,17 @@ func TestLooseUnits(t *testing.T) {
 			observeStates(c, states.Transpose(), 0.5)
 		}, eigenBlock, 20, 67, true},
 		"matches in many seasons": {func(c *model.Context) { observeMatches(c, walks(c, 20, 67)) }, eigenBlock, 20, 67, false},
-		"matches in few seasons":  {func(c *model.Context) { observeMatches(c, walks(c, 8, 180)) }, manyBlocks, 8, 180, false},
+		"a further site without an effect": {func(c *model.Context) {
+			idle := testmodels.Standard(c, "idle", 67).Mul(c.Sample("small", dist.HalfNormal(0.3)))
+			observeStates(c, walks(c, 20, 67).Add(idle.Mul(matrix(testmodels.NewGenerator(2), 20, 67))), 0.5)
+		}, eigenBlock, 21, 67, false},
+		"matches in few seasons": {func(c *model.Context) { observeMatches(c, walks(c, 8, 180)) }, manyBlocks, 8, 180, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			run := testmodels.RunOf(b.model)
 			c, r := tunedPilot(t, run)
-			if s := c.stages[len(c.stages)-1]; s.form != b.form || len(s.columns) != b.times || s.blocks() != b.units || r.Steps > 6 {
+			if s := c.stages[len(c.stages)-1]; s.form != b.form || len(s.columns) != b.effects || s.blocks() != b.units || r.Steps > 6 {
 				t.Errorf("the last stage has form %d, and %d blocks of %d; a draw takes %.1f steps", s.form, s.blocks(), len(s.columns), r.Steps)
 			}
 			checkMap(t, c, run, b.exact, 2)
