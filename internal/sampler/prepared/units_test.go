@@ -41,12 +41,12 @@ func TestArrayOfUnits(t *testing.T) {
 		c.Observe("y", dist.ToEvent(dist.Poisson(rate), 2), d.Y)
 	}, model.Data{"dose": array(dose), "y": array(y)}))
 
-	p := prepareUnits(t, m, func(*plan.Config) {})
+	p := prepareUnits(t, m, func(cfg *plan.Config) { cfg.ShareRows = plan.Yes })
 	if p.Facts.Rows != genes*samples || !p.UsesMap || p.Attempt != plan.Multilevel || p.Form != plan.SharedRows {
 		t.Errorf("%d rows as %s; map %t, of attempt %d", p.Facts.Rows, p.Form, p.UsesMap, p.Attempt)
 	}
-	if p = prepareUnits(t, m, func(cfg *plan.Config) { cfg.ShareRows = plan.No }); p.Facts.Parts < 2 {
-		t.Errorf("chains that hold the rows have %d parts", p.Facts.Parts)
+	if p = prepareUnits(t, m, func(*plan.Config) {}); p.Facts.Parts < 2 || p.Attempt != plan.Multilevel {
+		t.Errorf("chains that hold the rows have %d parts, and the map of attempt %d", p.Facts.Parts, p.Attempt)
 	}
 
 	position := g.Normals(p.Facts.Dimension, 0.5)
