@@ -49,6 +49,12 @@ def ratio_cell(above: Time, below: Time) -> str:
     return "over " * above.is_bound + figure(ratio(above, below), "×") if known else NONE
 
 
+def mean_cell(ratios: Sequence[tuple[float, bool]]) -> str:
+    """Formats the geometric mean of ratios, each with whether it is only a lower bound."""
+    is_bound = any(bound and not math.isnan(value) for value, bound in ratios)
+    return "over " * is_bound + mean_ratio([value for value, _ in ratios])
+
+
 def speed_ups(by_model: dict[str, list[Record]]) -> str:
     rows = []
     main = []
@@ -59,9 +65,8 @@ def speed_ups(by_model: dict[str, list[Record]]) -> str:
         rows.append([f"`{model}`", drey, drey.tool or NONE, peer, peer.tool or NONE, tried, ratio_cell(peer, drey)])
         if model in fit.MAIN_MODELS:
             main.append((ratio(peer, drey), peer.is_bound))
-    ratios = [value for value, _ in main] + [math.nan] * (len(fit.MAIN_MODELS) - len(main))
-    is_bound = any(bound and not math.isnan(value) for value, bound in main)
-    rows.append(["geometric mean of the main models", *[""] * 5, "over " * is_bound + mean_ratio(ratios)])
+    main += [(math.nan, False)] * (len(fit.MAIN_MODELS) - len(main))
+    rows.append(["geometric mean of the main models", *[""] * 5, mean_cell(main)])
     return table(["model", "drey, s", "with", "fastest peer, s", "with", "peers' settings tried", "speed-up"], rows)
 
 
@@ -74,8 +79,7 @@ def on_cores(by_model: dict[str, list[Record]]) -> str:
         peer = least_time(runs, fit.CORE_SETTINGS.__contains__)
         rows.append([f"`{model}`", drey, nuts, ratio_cell(nuts, drey), peer, peer.tool or NONE, ratio_cell(peer, drey)])
         ratios.append((ratio(peer, drey), peer.is_bound))
-    is_bound = any(bound and not math.isnan(value) for value, bound in ratios)
-    rows.append(["geometric mean", *[""] * 5, "over " * is_bound + mean_ratio([value for value, _ in ratios])])
+    rows.append(["geometric mean", *[""] * 5, mean_cell(ratios)])
     return table(["on the cores", "drey, s", "its NUTS, s", "speed-up", "fastest peer, s", "with", "speed-up"], rows)
 
 

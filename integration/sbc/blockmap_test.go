@@ -71,7 +71,7 @@ func smoothCounts(c *model.Context, d numbers) {
 	c.Plate("n", n).Observe("y", dist.Poisson(c.Sample("mu", dist.Normal(1.5, 0.5)).Add(smooth).Exp()), d.Y)
 }
 
-// With so many steps, each unit's random walk gets a block of its own.
+// These sizes exceed the limit of a single block, so the map uses one block per unit.
 const walkTimes, walkUnits = 20, 67
 
 // matchesOfWalks observes the difference between each state of a walk and those of the next few units.

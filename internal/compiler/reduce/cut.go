@@ -87,7 +87,8 @@ func CutRows(f *tensor.Func, data func(param int) *tensor.Array, rows int) (*Cut
 	return c.programs()
 }
 
-// cutElements flattens the summed arrays of size rows, or if rows is 0 those whose first axis has length units, and cuts them.
+// cutElements is newCut with one row per array element. It selects the summed arrays by their size, rows, or if that is 0 by
+// the length of their first axis, units.
 func cutElements(f *tensor.Func, data func(param int) *tensor.Array, rows, units int) (*cut, error) {
 	c, sums, longest := &cut{source: newSource(f, data)}, map[*tensor.Node]bool{}, 0
 	for _, n := range f.Body.Nodes {

@@ -11,7 +11,7 @@ import (
 // axis such as time, or weakly between units, as players are by their matches. The map leaves out the terms between units.
 
 // Blocks are loosely coupled if moving half of them changes the gradient in the others by less than looseLeak of the change in
-// their own. That share is below 0.1 for players with 400 matches, and over 0.5 for a field, or for parts of a series.
+// their own. An estimate, not tuned: with m matches for each player, that share should be about 1/√m.
 const looseLeak = 0.3
 
 // looseStage returns a last stage with a block for each unit of the largest site, or nil if that needs none or has none.

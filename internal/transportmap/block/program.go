@@ -57,7 +57,7 @@ func (q *quadratic) arrays() (columns []dataset.Column) {
 		slots := len(s.rows) * s.blocks()
 		add("moments", vec.Matrix([][]float64{q.centre[s.first:][:slots], q.linear[s.first:][:slots], q.offsets[s.first:][:slots]}))
 		if len(s.linked) > 0 {
-			add("coupling", vec.Matrix(q.coupling(s, s.linked)))
+			add("coupling", vec.Matrix(q.coupling(s)))
 		}
 		if s.form == manyBlocks {
 			add("curvature", vec.Matrix(packCliques(s, q.stageBlocks[k])))
@@ -68,9 +68,9 @@ func (q *quadratic) arrays() (columns []dataset.Column) {
 	return columns
 }
 
-// coupling returns the curvature between some rows of a stage's blocks and its earlier slots.
-func (q *quadratic) coupling(s *blockStage, rows []int32) (out [][]float64) {
-	for _, a := range rows {
+// coupling returns the curvature between the linked rows of a stage's blocks and its earlier slots.
+func (q *quadratic) coupling(s *blockStage) (out [][]float64) {
+	for _, a := range s.linked {
 		for g := range s.blocks() {
 			out = append(out, vec.Permuted(q.curvature[s.slot(int(a), g)], s.earlier))
 		}
